@@ -9,7 +9,7 @@ from tests.upgrade.releases import LEVEL, OLDEST, answers, await_level, expect_r
 from tests.wire.auth.guarded import user
 from tests.wire.cluster.helpers import metrics
 from tests.wire.harness import OWN, folder, main, memory, slow
-from tools.testbed import READY, Cluster, Node, ask, check, ctl, equal, free_ports, run, until
+from tools.testbed import READY, Cluster, Node, ask, check, ctl, equal, run, until
 from tools.testbed.packets import PUBACK, publish
 
 NEXT = LEVEL + 1
@@ -123,12 +123,8 @@ def upgrade(cluster, load):
 @OWN
 @memory(400)
 def test_a_release_rolls_in_back_and_in_and_is_raised_under_load():
-    with Cluster(loops=1, admin=True, start=False) as cluster:
-        ports = free_ports(3)
-        for config, port in zip(cluster.configs, ports):
-            config.write(port=port, preamble=user("load"))
-        cluster.start_all()
-        cluster.wait_until_ready(READY)
+    with Cluster(loops=1, public=True, preamble=user("load"), ready=True) as cluster:
+        ports = cluster.public
         load = Load(lambda: ("127.0.0.1", random.choice(ports)), "sesame")
         try:
             upgrade(cluster, load)

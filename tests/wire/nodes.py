@@ -3,7 +3,7 @@ import contextlib
 import os
 
 from tests.wire.harness import folder
-from tools.testbed import Node, NodeConfig, run
+from tools.testbed import Configured, Node, run
 
 
 @contextlib.contextmanager
@@ -24,11 +24,6 @@ def run_config(text, *arguments):
         return code, out, error, path
 
 
-@contextlib.contextmanager
-def node_with_settings(settings):
-    with folder() as place:
-        config = NodeConfig(place, 1, preamble=settings)
-        config.write()
-        with Node(arguments=("--config", config.path)) as broker:
-            broker.data = config.data
-            yield broker
+def node1(settings):
+    """A node with a name and a data directory. `settings`: TOML."""
+    return Configured(settings + '[node]\nname = "node1"\n[[listener]]\nport = 0\n', data=True)

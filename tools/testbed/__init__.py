@@ -2,6 +2,7 @@
 
     server.py    a server program in a process of its own: a node, Mosquitto, HAProxy
     node.py      a node of Skald, and its configuration file
+    configured.py  a node with a file that is given as text; endpoint.py is its HTTP port
     cluster.py   several nodes that are one broker
     commands.py  `skald ctl` and other short commands; fork_server.py makes them cheap
     ports.py     ports that are reserved for them
@@ -21,10 +22,12 @@ from .checks import LONG, PATIENCE, READY, Skip, WireError, check, elapse, equal
 from .client import Client
 from .cluster import Cluster
 from .commands import ask, ctl, manage, output, run, skald
+from .configured import Configured
+from .endpoint import Endpoint
 from .node import ROOT, Node, NodeConfig
 from .ports import free_ports
 from .server import Server
 
-__all__ = ["LONG", "PATIENCE", "READY", "ROOT", "Client", "Cluster", "Node", "NodeConfig", "Server",
-           "Skip", "WireError", "ask", "check", "ctl", "elapse", "equal", "free_ports", "manage",
-           "output", "run", "skald", "until"]
+__all__ = ["LONG", "PATIENCE", "READY", "ROOT", "Client", "Cluster", "Configured", "Endpoint",
+           "Node", "NodeConfig", "Server", "Skip", "WireError", "ask", "check", "ctl", "elapse",
+           "equal", "free_ports", "manage", "output", "run", "skald", "until"]

@@ -2,11 +2,10 @@
 import json
 import os
 import tempfile
-import urllib.error
-import urllib.request
 
 from .checks import PATIENCE, WireError, equal, until
 from .commands import ask, output, run
+from .endpoint import Endpoint
 from .node import Node, NodeConfig
 from .ports import free_ports
 
@@ -17,14 +16,24 @@ class Cluster:
     """`nodes[i]` is a Node, or None while it is stopped. `hosts`: where other nodes call a node,
     by index; something has to listen there, and to pass on to its port on 127.0.0.1. `tls`: nodes
     talk TLS, with certificates of `skald cert`; SKALD_WIRE_TLS=1 makes that the default. `admin`:
-    nodes have HTTP endpoints. `spread`: the inbox leaders spread even without load."""
+    nodes have HTTP endpoints. `spread`: the inbox leaders spread even without load.
+
+    `preamble`: TOML at the start of each node's file, or a list with that of each node.
+    `settings`: for each start of each node, as `env` of Node.
+    `public`: clients find the nodes at the ports `self.public`, also after a restart.
+    `ready`: returns when all nodes are ready. It implies `admin`, and a single node has no cluster.
+    `options`: those of Node, for the first start.
+    """
 
     def __init__(self, count=3, loops=2, env="Test", start=True, hosts=None,
-                 tls="SKALD_WIRE_TLS" in os.environ, admin=False, spread=False):
+                 tls="SKALD_WIRE_TLS" in os.environ, admin=False, spread=False, preamble="",
+                 settings=None, public=False, ready=False, **options):
         self.folder = tempfile.TemporaryDirectory(prefix="skald-cluster-")
         self.ports = free_ports(count)
         self.nodes = [None] * count
-        self.loops, self.spread = loops, spread
+        self.loops, self.spread, self.settings = loops, spread, settings or {}
+        self.public = free_ports(count) if public else [0] * count
+        preambles = [preamble] * count if isinstance(preamble, str) else preamble
         self.certificates = os.path.join(self.folder.name, "certificates") if tls else None
         if tls:
             output("cert", "--dir", self.certificates, "--env", env,
@@ -34,12 +43,15 @@ class Cluster:
         self.configs = [NodeConfig(self.folder.name, index + 1, peer_port=self.ports[index],
                                    seeds=self.seeds, host=addresses[index], bind="127.0.0.1",
                                    env=env, certificates=self.certificates,
-                                   admin_port=free_ports(1)[0] if admin else None)
+                                   port=self.public[index], preamble=preambles[index],
+                                   admin_port=free_ports(1)[0] if admin or ready else None)
                         for index in range(count)]
         for index in range(count):
-            self.configure(index, self.seeds)
+            self.configure(index, None if ready and count == 1 else self.seeds)
         if start:
-            self.start_all()
+            self.start_all(**options)
+        if ready:
+            self.wait_until_ready()
 
     def configure(self, index, seeds):
         """Writes the file of a node. A subclass may write another."""
@@ -59,12 +71,11 @@ class Cluster:
     def data(self, index):
         return self.configs[index].data
 
-    def start(self, index, *arguments, **options):
+    def start(self, index, *arguments, env=None, **options):
         """Does not wait for the node, which may need the others before it serves."""
-        if self.spread:
-            options["env"] = {f"store.inbox.balancer.range_leader.{SPREAD_KEY}": 0,
-                              **(options.get("env") or {})}
-        self.nodes[index] = Node(self.loops, arguments=("--config", self.config(index), *arguments),
+        env = {f"store.inbox.balancer.range_leader.{SPREAD_KEY}": 0 if self.spread else None,
+               **self.settings, **(env or {})}
+        self.nodes[index] = Node(self.loops, env, ("--config", self.config(index), *arguments),
                                  wait=False, **options)
         return self.nodes[index]
 
@@ -73,14 +84,13 @@ class Cluster:
             if node and node.port is None:
                 node.wait_until_it_serves(patience)
 
+    def endpoint(self, index, timeout=PATIENCE):
+        return Endpoint(self.configs[index].admin_port, timeout)
+
     def readyz(self, index):
         """(status, text); (0, "") when nobody answers."""
-        url = f"http://127.0.0.1:{self.configs[index].admin_port}/readyz"
         try:
-            with urllib.request.urlopen(url, timeout=5) as got:
-                return got.status, got.read().decode()
-        except urllib.error.HTTPError as error:
-            return error.code, error.read().decode()
+            return self.endpoint(index, 5).http("/readyz")
         except OSError:
             return 0, ""
 

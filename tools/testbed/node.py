@@ -3,9 +3,10 @@ import dataclasses
 import json
 import os
 import re
+import signal
 import threading
 
-from .checks import PATIENCE, WireError, check, equal
+from .checks import PATIENCE, WireError, check, equal, until
 from .client import Client
 from .packets import connect, suback, subscribe
 from .server import Server
@@ -156,6 +157,12 @@ class Node(Server):
         for client in self.clients:
             client.close()
         self.clients = []
+
+    def hang_up(self, outcome=r"reload: \d+ users"):
+        """Sends SIGHUP, and waits for a new log line with this pattern."""
+        before = len(self.logged(outcome))
+        self.process.send_signal(signal.SIGHUP)
+        until(lambda: len(self.logged(outcome)) > before, f"log line {outcome}")
 
     def accusation(self):
         """What a sanitizer or an assertion said."""

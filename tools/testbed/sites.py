@@ -53,8 +53,9 @@ class HostedCluster(Cluster):
     `count`: only the first hosts have nodes."""
 
     def __init__(self, network, settings=None, zones=(), count=None, loops=1, **options):
-        self.network, self.settings, self.zones = network, settings or {}, dict(enumerate(zones))
-        super().__init__(count or len(network.hosts), loops, start=False, admin=True, **options,
+        self.network, self.zones = network, dict(enumerate(zones))
+        super().__init__(count or len(network.hosts), loops, start=False, admin=True,
+                         settings=settings, **options,
                          hosts={index: host.address for index, host in enumerate(network.hosts)})
 
     def configure(self, index, seeds):

@@ -1,19 +1,12 @@
 """One node or three, each with the HTTP API."""
 import json
 
-from tests.wire.admin.served import Served, make_token
+from tests.wire.admin.served import make_token
 from tests.wire.auth.stored_users import add
-from tools.testbed import Cluster, ctl, equal, free_ports, run, until
+from tools.testbed import Cluster, Endpoint, ctl, equal, free_ports, run, until
 
 
-class Api:
-    """The HTTP port of one node."""
-
-    link, raw, call, document, trust = Served.link, Served.raw, Served.call, Served.document, None
-
-    def __init__(self, port):
-        self.admin = port
-
+class Api(Endpoint):
     def answer(self, method, operation, token, /, **parameters):
         """Like call(), but repeats a request that an election has refused."""
         def settled():

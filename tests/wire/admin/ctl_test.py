@@ -288,11 +288,8 @@ def work_until_a_range_is_split(cluster):
 @OWN
 @memory(400)
 def test_a_busy_range_is_split_by_its_balancer():
-    with Cluster(start=False) as cluster:
-        for index in range(3):
-            with open(cluster.config(index), "a", encoding="ascii") as file:
-                file.write("[store.inbox.balancer.range_split]\nmax_commands_per_second = 1\n")
-        cluster.start_all()
+    eager = "[store.inbox.balancer.range_split]\nmax_commands_per_second = 1\n"
+    with Cluster(preamble=eager) as cluster:
         work_until_a_range_is_split(cluster)
 
 

@@ -28,7 +28,7 @@ def test_messages_wait_without_a_worker_from_the_start_and_over_a_restart():
         broker.kill()
         equal(publish_many(broker.client(), "jobs/b", JOBS[5:]), [0] * 15)
         equal(work(broker.subscriber(("$queue/jobs", 1), version=4), 20), JOBS)
-        until(lambda: seen(broker.path("data"))["counts"]["settled"] == 20, "all are settled")
+        until(lambda: seen(broker.data)["counts"]["settled"] == 20, "all are settled")
 
 
 @OWN
@@ -157,7 +157,7 @@ def test_operators_see_a_queue_and_follow_a_message_through_it():
     with Served(table()) as broker:
         worker = broker.client("slow", properties=prop(0x21, 1))
         subscribe_all(worker, ("$queue/jobs", 1), codes=[1])
-        with traced(os.path.join(broker.place.name, "data"), "topic", "jobs/#") as trace:
+        with traced(broker.data, "topic", "jobs/#") as trace:
             publish_many(broker.client(), "jobs/a", [b"one", b"two", b"three"])
             trace.tells("queued", "for the queue $share/jobs/jobs/#")
             trace.tells("sent", "member of the group jobs", client="slow")
@@ -199,7 +199,7 @@ def test_many_groups_come_in_pages_and_have_a_bounded_number_of_metrics():
 @OWN
 def test_a_tenant_has_a_limited_number_of_queues():
     with Lasting(table() + "[tenant.default]\nTotalQueues = 2\n") as broker:
-        data, groups = broker.path("data"), [f"$share/g/{number}" for number in range(5)]
+        data, groups = broker.data, [f"$share/g/{number}" for number in range(5)]
         greedy = broker.client()
         equal(sorted(greedy.ask(subscribe(1, *groups)).codes), [0] + [QUOTA] * 4)
         check("TotalQueues" in ctl(data, "declare", "more", "x", fails=True), "in words")
@@ -224,7 +224,7 @@ def test_queues_count_for_the_limits_of_a_tenant_on_bytes():
     with Lasting("".join(f"[tenant.{name}]\n{name} = {value}\n" + user(f"{name}/u") +
                          table(more=f"tenant = '{name}'")
                          for name, value in limits.items())) as broker:
-        data = broker.path("data")
+        data = broker.data
         for name in limits:
             publisher = broker.user(f"{name}/u")
             publisher.send(*(publish("jobs", job, 1, at + 1) for at, job in enumerate(JOBS)))
@@ -246,17 +246,14 @@ def test_groups_of_clients_do_not_push_a_declared_queue_out():
     with Lasting(table() + "[tenant.default]\nMaxGroupFanout = 1\n") as broker:
         broker.subscriber(("$share/a/jobs", 1))
         publish_many(broker.client(), "jobs", [b"x"])
-        equal(seen(broker.path("data"))["waiting"], 1)
+        equal(seen(broker.data)["waiting"], 1)
 
 
 @slow
 @OWN
 @memory(400)
 def test_in_a_cluster():
-    with Cluster(start=False, spread=True) as cluster:
-        for config in cluster.configs:
-            config.write(preamble=table())
-        cluster.start_all()
+    with Cluster(spread=True, preamble=table()) as cluster:
         until(lambda: cluster.has_voters(3), "three voters", READY)
         until(cluster.has_spread_leaders, "leaders stay where they are", READY)
         ctl(cluster.data(1), "declare", "audit", "jobs/+")
@@ -284,7 +281,7 @@ def run_example(language, *program):
         with Server([*program, example(language).replace("1883", str(broker.port))],
                     log_file=broker.path("printed"),
                     environment={**os.environ, "NODE_PATH": "/usr/share/nodejs"}) as running:
-            until(lambda: seen(broker.path("data"))["counts"]["settled"] == 3, "three acks")
+            until(lambda: seen(broker.data)["counts"]["settled"] == 3, "three acks")
             running.wait_for_log("picture 3")
             equal([line.strip() for line in running.logged("picture")],
                   ["picture 1", "picture 2", "picture 3"])

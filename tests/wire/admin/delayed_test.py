@@ -29,14 +29,14 @@ def test_messages_come_at_their_time_with_their_properties_and_only_then_are_ret
             came[message.topic] = (time.monotonic() - began, message.properties.get(0x03))
         check(came["a/kept"][0] > 1 and came["a/late"][0] > 5, f"none is early: {came}")
         equal(came["a/late"][1], b"text/plain")
-        until(lambda: "a/kept" in ctl(broker.path("data"), "retained", "#"), "it is retained")
-        check("never" not in ctl(broker.path("data"), "retained", "#"), "retained too early")
+        until(lambda: "a/kept" in ctl(broker.data, "retained", "#"), "it is retained")
+        check("never" not in ctl(broker.data, "retained", "#"), "retained too early")
 
 
 @OWN
 def test_they_survive_a_kill_reach_queues_and_are_listed_and_cancelled():
     with Lasting(table()) as broker:
-        data, writer = broker.path("data"), broker.client()
+        data, writer = broker.data, broker.client()
         for delay in (3600, int(time.time()) + 7200, 2):
             equal(publish_many(writer, f"$delayed/{delay}/jobs/a", [b"%d" % delay]), [0])
         broker.kill()
@@ -53,7 +53,7 @@ def test_they_survive_a_kill_reach_queues_and_are_listed_and_cancelled():
 @OWN
 def test_what_a_full_queue_refuses_is_tried_again():
     with Lasting(table(more="max_bytes = 4096")) as broker:
-        data, writer = broker.path("data"), broker.client()
+        data, writer = broker.data, broker.client()
         taken = publish_many(writer, "jobs/a", [bytes(500)] * 10).count(0)
         equal(publish_many(writer, "$delayed/1/jobs/a", [b"late" * 125]), [0])
         until(lambda: seen(data, "$delayed")["counts"]["returned"] > 0, "it is refused")
@@ -87,7 +87,7 @@ def test_they_move_into_a_session_though_they_fill_their_tenant():
         away(broker, "reader", "a")
         taken = publish_many(broker.client(), "$delayed/2/a", [bytes(1000)] * 100).count(0)
         check(10 < taken < 100, f"{taken} are taken")
-        until(lambda: seen(broker.path("data"), "$delayed")["counts"]["settled"] == taken, "moved")
+        until(lambda: seen(broker.data, "$delayed")["counts"]["settled"] == taken, "moved")
         equal(len(work(broker.client("reader", clean=False), taken)), taken)
 
 
@@ -101,8 +101,8 @@ def test_retained_ones_stay_on_disk_when_their_tenant_has_no_memory():
         for number in range(300):
             equal(publish_many(writer, f"$delayed/1/a/{number}", [b"x"], retain=True,
                                properties=resident)[0] in (0, QUOTA), True)
-        until(lambda: seen(broker.path("data"), "$delayed")["counts"]["returned"] > 0, "refused")
-        check(seen(broker.path("data"), "$delayed")["counts"]["settled"] < 200, "they fit")
+        until(lambda: seen(broker.data, "$delayed")["counts"]["returned"] > 0, "refused")
+        check(seen(broker.data, "$delayed")["counts"]["settled"] < 200, "they fit")
 
 
 @OWN
@@ -111,8 +111,8 @@ def test_rights_are_those_of_the_topic():
         ann = broker.user("ann")
         equal([publish_many(ann, f"$delayed/60/{topic}", [b"x"])[0] for topic in ("a/b", "b")],
               [0, NOT_AUTHORIZED])
-        equal(seen(broker.path("data"), "$delayed")["waiting"], 1)
-        equal(ask(broker.path("data"), "may", "ann", "publish", "$delayed/1/a/b")["decision"],
+        equal(seen(broker.data, "$delayed")["waiting"], 1)
+        equal(ask(broker.data, "may", "ann", "publish", "$delayed/1/a/b")["decision"],
               "allowed")
 
 

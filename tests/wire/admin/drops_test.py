@@ -20,7 +20,7 @@ def by_reason(site):
     sums = collections.Counter()
     for api in site.apis:
         for reason, count in re.findall(r'\nskald_messages_dropped_total{.*reason="(\w+)"} (\S+)',
-                                        api.raw("GET", "/metrics")[2].decode()):
+                                        api.metrics_page()):
             sums[reason] += int(count)
     return sums
 
@@ -70,7 +70,7 @@ def expire_ten_in_a_queue_and_three_in_a_session(site):
 def test_messages_that_expire_in_a_queue_are_in_all_sums():
     with Site(1, SYS + JOBS) as site:
         expire_ten_in_a_queue_and_three_in_a_session(site)
-        equal(re.findall(r'kind="EXPIRED"} (\S+)', site.api.raw("GET", "/metrics")[2].decode()),
+        equal(re.findall(r'kind="EXPIRED"} (\S+)', site.api.metrics_page()),
               ["13"], "events")
 
 

@@ -270,7 +270,7 @@ def test_metrics_are_well_formed_and_their_counters_grow():
         equal(broker.metric(of("skald_subscriptions", "red")), 2)
         equal(broker.metric(of("skald_shared_subscriptions", "red")), 1)
         texts.append(broker.http("/metrics")[1])
-        with open(os.path.join(broker.place.name, "node.toml"), "a", encoding="utf-8") as file:
+        with open(broker.path("node.toml"), "a", encoding="utf-8") as file:
             file.write(limited)
         broker.process.send_signal(signal.SIGHUP)
         broker.wait_for_log("reload: 2 users, 2 tenants")

@@ -1,10 +1,7 @@
 """A node whose metrics and $SYS topics a case reads."""
-import http.client
-import os
 import re
 
-from tests.wire.harness import folder
-from tools.testbed import Node, check, equal, free_ports, until
+from tools.testbed import Configured, check, equal, until
 from tools.testbed.packets import connect
 
 TENANTS = """
@@ -24,35 +21,19 @@ TotalTransientSubscriptions = 2
 """
 
 
-class Seen(Node):
+class Seen(Configured):
     """A node with its HTTP endpoint, and a configuration of its own."""
 
-    def __init__(self, config="", loops=2, data=False, **options):
-        self.place = folder()
-        path = os.path.join(self.place.name, "node.toml")
-        with open(path, "w", encoding="utf-8") as file:
-            file.write("[[listener]]\nport = 0\n" + config)
-        self.admin = free_ports(1)[0]
-        env = {"admin.port": self.admin, "admin.sys_interval_s": 1, **options.pop("env", {})}
-        if data:
-            env["node.data_dir"] = os.path.join(self.place.name, "data")
-        super().__init__(loops, env=env, arguments=("--config", path), **options)
+    timeout = 10
 
-    def http(self, path, method="GET"):
-        link = http.client.HTTPConnection("127.0.0.1", self.admin, timeout=10)
-        try:
-            link.request(method, path)
-            answer = link.getresponse()
-            return answer.status, answer.read().decode()
-        finally:
-            link.close()
+    def __init__(self, config="", loops=2, env=None, **options):
+        super().__init__("[[listener]]\nport = 0\n" + config, loops,
+                         {"admin.sys_interval_s": 1, **(env or {})}, admin=True, **options)
 
     def metrics(self):
         """{name{labels}: value}, after a check of the format."""
-        status, text = self.http("/metrics")
-        equal(status, 200)
         values, typed = {}, set()
-        for line in text.splitlines():
+        for line in self.metrics_page().splitlines():
             if line.startswith("# TYPE "):
                 typed.add(line.split()[2])
             if line.startswith("#"):
@@ -69,11 +50,6 @@ class Seen(Node):
 
     def until_metric(self, name, wanted):
         until(lambda: self.metric(name) == wanted, f"{name} is {wanted}: {self.metric(name)}")
-
-    def stop(self, *arguments):
-        code = super().stop(*arguments)
-        self.place.cleanup()
-        return code
 
 
 def of(name, tenant="default", **labels):

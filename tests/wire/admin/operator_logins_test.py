@@ -3,7 +3,7 @@ import pathlib
 import time
 
 from tests.wire.admin.devices import device, go_away
-from tests.wire.admin.served import Served, data_of
+from tests.wire.admin.served import Served
 from tests.wire.auth.service import Service
 from tests.wire.auth.stored_users import add
 from tests.wire.auth.tokens import SECRET, RsaKey, token
@@ -24,7 +24,7 @@ def claims(**changes):
 @OWN
 def test_tokens_expire_and_show_their_last_use():
     with Served() as broker:
-        data = data_of(broker)
+        data = broker.data
         short, long = (add(data, name, "--expires", lasts, noun="token")
                        for name, lasts in (("short", "1s"), ("long", "90d")))
         equal(broker.call("GET", "status", long)[0], 200)
@@ -40,7 +40,7 @@ def test_tokens_expire_and_show_their_last_use():
 @OWN
 def test_the_role_send_stays_within_its_topics():
     with Served() as broker:
-        data = data_of(broker)
+        data = broker.data
         secret = add(data, "app", "--role", "send", "--topics", "cmd/app/#", noun="token")
         door = device(broker)
         own = {"client": "door", "id": "own", "topic": "cmd/app/x", "payload": "open"}
@@ -92,7 +92,7 @@ def test_a_person_logs_in_and_a_device_does_not():
                 equal(status(token(**claims()), **headers), 403, headers)
             short = token(**claims(exp=int(time.time()) + 2))
             until(lambda: status(short) == 401, "a remembered token expires")
-            until(lambda: 'the person "kim"' in ctl(data_of(broker), "journal"), "the journal")
+            until(lambda: 'the person "kim"' in ctl(broker.data, "journal"), "the journal")
 
 
 @OWN

@@ -108,7 +108,7 @@ def with_slow_disk(file):
 
 
 def metric(site, name):
-    lines = site.api.raw("GET", "/metrics")[2].decode().splitlines()
+    lines = site.api.metrics_page().splitlines()
     return sum(float(line.split()[-1]) for line in lines if line.startswith(name))
 
 

@@ -17,7 +17,7 @@ def names(data):
 
 def until_metrics(broker, *lines):
     for line in lines:
-        until(lambda: line in broker.raw("GET", "/metrics")[2].decode().splitlines(), line)
+        until(lambda: line in broker.metrics_page().splitlines(), line)
 
 
 def example(language):

@@ -26,7 +26,7 @@ def state(data, name, *more, client="door"):
 @OWN
 def test_it_waits_for_an_offline_client_and_an_id_sends_once():
     with Lasting("") as broker:
-        data, other = broker.path("data"), broker.subscriber(("cmd/#", 1))
+        data, other = broker.data, broker.subscriber(("cmd/#", 1))
         go_away(data, device(broker))
         equal([send(data, name) for name in ("a", "b", "a")], ["queued"] * 3)
         send(data, "c", "--expiry-s", "1")
@@ -93,7 +93,7 @@ def test_rights_and_sizes_refuse():
             device(broker, name, kept, properties=prop(0x27, 100), user_name="door",
                    password="sesame")
             for topic, payload, words in (("cmd/a", "x", "no right"), ("cmd/b", "x" * 99, "Size")):
-                printed = ctl(broker.path("data"), "send", name, topic, payload, "--wait", "10")
+                printed = ctl(broker.data, "send", name, topic, payload, "--wait", "10")
                 check("refused" in printed and words in printed, printed)
 
 

@@ -37,7 +37,7 @@ def await_end(worker):
 
 def await_counts(broker, **wanted):
     def counts():
-        return {key: seen(broker.path("data"))["counts"][key] for key in wanted}
+        return {key: seen(broker.data)["counts"][key] for key in wanted}
     until(lambda: counts() == wanted, f"the counts {wanted}")
 
 
@@ -63,7 +63,7 @@ def test_a_worker_that_stops_with_a_full_window_costs_no_job_a_try():
         first = worker_of(broker)
         first.next()
         first.close()
-        until(lambda: seen(broker.path("data"))["consumers"] == 0, "it has left")
+        until(lambda: seen(broker.data)["consumers"] == 0, "it has left")
         equal(work(worker_of(broker), 300), jobs)
 
 
@@ -107,7 +107,7 @@ def test_a_negative_ack_under_share_makes_a_dead_letter_at_once():
         work(member, 1, FAILED)
         letter = worker_of(broker, spelling="$share/failed/jobs/#").next()
         equal(marks(letter), {b"dead-letter-reason": b"rejected", b"dead-letter-queue": b"jobs"})
-        until(lambda: seen(broker.path("data"), "$share/plain/jobs/#")["dropped"]["rejected"] == 1,
+        until(lambda: seen(broker.data, "$share/plain/jobs/#")["dropped"]["rejected"] == 1,
               "a group counts it")
 
 
@@ -127,7 +127,7 @@ def test_a_withheld_ack_ends_the_connection_and_charges_only_that_job():
 @OWN
 def test_prefetch_shares_slow_jobs_and_is_advised():
     with Lasting("") as broker:
-        data = broker.path("data")
+        data = broker.data
         ctl(data, "declare", "jobs", "jobs/#")
         publish_many(broker.client(), "jobs/a", JOBS)
         workers = [worker_of(broker, version=4) for _ in range(2)]
@@ -173,7 +173,7 @@ def test_jobs_that_are_too_large_block_nobody():
                 equal([writer.next().reason for _ in range(50)], [0] * 50)
             publish_many(writer, "jobs/a", [b"small"])
             equal(work(worker, 1), [b"small"])
-            until(lambda: seen(broker.path("data"))["waiting"] == left, f"{left} wait")
+            until(lambda: seen(broker.data)["waiting"] == left, f"{left} wait")
             if left == 0:
                 letter = worker_of(broker, spelling="$queue/failed").next()
                 equal(marks(letter)[b"dead-letter-reason"], b"too_large")
@@ -188,7 +188,7 @@ def test_a_publisher_cannot_forge_the_marks_of_a_dead_letter():
                                     properties=b"".join(user(*pair) for pair in own)))
         work(worker, 1, FAILED)
         await_counts(broker, dead_letters=1)
-        ctl(broker.path("data"), "requeue", "failed")
+        ctl(broker.data, "requeue", "failed")
         equal(list(worker.next().properties[0x26]), own)
 
 
@@ -198,9 +198,9 @@ def test_dead_letters_are_read_by_a_filter_that_covers_their_sources():
         subscribe_all(broker.client(), "$share/failed/jobs/a", "$share/failed/other/#",
                       "$oshare/failed/#", codes=[BAD_FILTER] * 3)
         reader = worker_of(broker, spelling="$share/failed/#")
-        equal(names(broker.path("data")), ["failed", "jobs"], "no group is founded")
+        equal(names(broker.data), ["failed", "jobs"], "no group is founded")
         publish_many(broker.client(), "jobs/a", [b"x"])
-        ctl(broker.path("data"), "reject", "jobs", "1")
+        ctl(broker.data, "reject", "jobs", "1")
         equal(work(reader, 1), [b"x"])
         leave(reader)
 
@@ -208,7 +208,7 @@ def test_dead_letters_are_read_by_a_filter_that_covers_their_sources():
 @OWN
 def test_a_group_that_nearly_matches_is_warned_of_and_the_overview_counts():
     with Lasting(table()) as broker:
-        data = broker.path("data")
+        data = broker.data
         worker_of(broker, spelling="$share/jobs/jobs/+")
         broker.wait_for_log("a group of its own; to read the declared queue")
         check("subscribe to $share/jobs/jobs/#" in ctl(data, "queues"), "the advice")
@@ -250,7 +250,7 @@ def test_single_messages_are_seen_dropped_rejected_and_moved_back():
 @OWN
 def test_a_message_that_a_sink_holds_is_rejected_moved_back_and_dropped():
     def payloads(name):
-        shown = ask(broker.path("data"), "peek", name)
+        shown = ask(broker.data, "peek", name)
         return {one["payload"]: str(one["seq"]) for one in shown["held"] + shown["messages"]}
 
     with Lasting("[[sink]]\nname = 'hook'\nfilter = 'a'\ntype = 'http'\n"
@@ -258,9 +258,9 @@ def test_a_message_that_a_sink_holds_is_rejected_moved_back_and_dropped():
         publish_many(broker.client(), "a", [b"one", b"two"])
         for command, name, then in (("reject", "sink:hook", "dead:hook"),
                                     ("retry", "dead:hook", "sink:hook")):
-            ctl(broker.path("data"), command, name, payloads(name)["one"])
+            ctl(broker.data, command, name, payloads(name)["one"])
             until(lambda: "one" in payloads(then) and "one" not in payloads(name), command)
-        ctl(broker.path("data"), "drop", "sink:hook", payloads("sink:hook")["one"])
+        ctl(broker.data, "drop", "sink:hook", payloads("sink:hook")["one"])
         equal(list(payloads("sink:hook")), ["two"])
 
 

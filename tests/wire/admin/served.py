@@ -2,7 +2,6 @@
 import contextlib
 import http.client
 import json
-import os
 import re
 import socket
 import ssl
@@ -10,7 +9,7 @@ import urllib.parse
 
 from tests.wire.certificates import Authority
 from tests.wire.harness import folder
-from tools.testbed import Node, check, equal, free_ports, skald, until
+from tools.testbed import Configured, check, equal, free_ports, skald, until
 from tools.testbed.client import Client
 from tools.testbed.packets import connect
 
@@ -28,7 +27,7 @@ def make_token(name, role, *options):
     return made.stdout.strip(), re.search(r'tokens = \["(.+)"\]', made.stderr).group(1)
 
 
-class Served(Node):
+class Served(Configured):
     """A node with an API, and a token of each role. `admin`: more lines of that section; `trust`:
     an SSL context, with which this speaks HTTPS."""
 
@@ -38,12 +37,8 @@ class Served(Node):
         self.reader_token, reader = make_token("grafana", "read")
         self.watcher_token, self.watcher_entry = make_token("support", "watch")
         self.token, operator = make_token("ops", "operate")
-        self.place = folder()
-        self.config = os.path.join(self.place.name, "node.toml")
-        self.admin = free_ports(1)[0]
-        self.write([reader, self.watcher_entry, operator])
         self.reader_entry, self.operator_entry = reader, operator
-        super().__init__(arguments=("--config", self.config), wait=wait, **options)
+        super().__init__([reader, self.watcher_entry, operator], wait=wait, **options)
         until(lambda: self.answers(200 if wait else 503), "the node answers")
 
     def answers(self, status):
@@ -53,42 +48,9 @@ class Served(Node):
             return False
 
     def write(self, tokens):
-        with open(self.config, "w", encoding="utf-8") as file:
-            file.write(f"[[listener]]\nport = 0\n[mqtt]\nallow_anonymous = true\n[admin]\n"
-                       f"port = {self.admin}\nsys_interval_s = 0\ntokens = {json.dumps(tokens)}\n"
-                       f"{self.more_admin}"
-                       f"[node]\ndata_dir = {json.dumps(os.path.join(self.place.name, 'data'))}\n"
-                       + self.more)
-
-    def link(self, host="127.0.0.1"):
-        if self.trust:
-            return http.client.HTTPSConnection(host, self.admin, timeout=20, context=self.trust)
-        return http.client.HTTPConnection(host, self.admin, timeout=20)
-
-    def url(self):
-        return f"{'https' if self.trust else 'http'}://127.0.0.1:{self.admin}/"
-
-    def raw(self, method, path, token=None, body=None, **headers):
-        """Status, headers and bytes."""
-        link = self.link()
-        try:
-            if token is not None:
-                headers["Authorization"] = f"Bearer {token}"
-            link.request(method, path, body, {k.replace("_", "-"): v for k, v in headers.items()})
-            answer = link.getresponse()
-            return answer.status, dict(answer.getheaders()), answer.read()
-        finally:
-            link.close()
-
-    def call(self, method, operation, /, token=None, **parameters):
-        """Status and JSON. A GET has the parameters in its query, a POST in its body."""
-        path, body, headers = f"/api/{operation}", None, {}
-        if method == "GET":
-            path += "?" + urllib.parse.urlencode(parameters)
-        else:
-            body, headers = json.dumps(parameters), {"Content_Type": "application/json"}
-        status, _, text = self.raw(method, path, token, body, **headers)
-        return status, json.loads(text)
+        super().write(f"[[listener]]\nport = 0\n[mqtt]\nallow_anonymous = true\n[admin]\n"
+                      f"port = {self.admin}\nsys_interval_s = 0\ntokens = {json.dumps(tokens)}\n"
+                      f"{self.more_admin}[node]\ndata_dir = {json.dumps(self.data)}\n{self.more}")
 
     def ask(self, operation, **parameters):
         status, answer = self.call("GET", operation, self.watcher_token, **parameters)
@@ -97,9 +59,6 @@ class Served(Node):
 
     def command(self, operation, **parameters):
         return self.call("POST", operation, self.token, **parameters)
-
-    def document(self):
-        return json.loads(self.raw("GET", "/api/openapi.json")[2])
 
 
 def operations(document):
@@ -155,10 +114,6 @@ def send(port, data):
             while piece := link.recv(65536):
                 got += piece
         return got
-
-
-def data_of(broker):
-    return os.path.join(broker.place.name, "data")
 
 
 def far_address():

@@ -1,13 +1,13 @@
 """Why did my message not arrive? Ten planted causes, each of which `skald ctl trace` names."""
 import contextlib
-import os
 import subprocess
 import sys
 
+from tests.wire import nodes
 from tests.wire.admin.devices import away
 from tests.wire.admin.traces import traced
 from tests.wire.auth.guarded import RULES, subscribes, user
-from tests.wire.harness import OWN, folder, main, memory, slow
+from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.messages import KEPT, leave
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import PATIENCE, READY, Cluster, Node, ask, check, ctl, elapse, equal, run, until
@@ -18,14 +18,9 @@ NO_LOCAL = 4
 NO_SUBSCRIBER = 0x10
 
 
-@contextlib.contextmanager
 def node(**settings):
-    """A node with a data directory, and the directory. `settings`: of [mqtt]."""
-    with folder() as place:
-        data = os.path.join(place, "data")
-        env = {f"mqtt.{name}": value for name, value in settings.items()}
-        with Node(env=env, arguments=("--port", "0", "--data", data)) as broker:
-            yield broker, data
+    """`settings`: of [mqtt]."""
+    return nodes.node({f"mqtt.{name}": value for name, value in settings.items()})
 
 
 def sends(client, topic, payload=b"x", reason=None, **options):
@@ -39,7 +34,7 @@ def sends(client, topic, payload=b"x", reason=None, **options):
 @OWN
 def test_no_right():
     with Lasting(user("bob", rules=RULES) + user("all")) as broker:
-        data, topic = broker.path("data"), "home/secret/x"
+        data, topic = broker.data, "home/secret/x"
         connected = broker.user("bob", "connected")
         kept = broker.stays("bob", "kept")
         for one in (connected, kept):
@@ -62,8 +57,8 @@ def test_no_right():
 @OWN
 def test_a_refused_connect():
     with Lasting(user("bob") + user("red/eve")) as broker:
-        with traced(broker.path("data"), "client", "door") as trace, \
-                traced(broker.path("data"), "client", "door", "--tenant", "red") as red:
+        with traced(broker.data, "client", "door") as trace, \
+                traced(broker.data, "client", "door", "--tenant", "red") as red:
             for name, of_tenant in (("red/eve", red), ("bob", trace)):
                 broker.socket().send(connect("door", user_name=name, password="wrong"))
                 of_tenant.tells("refused", "password", packet="CONNECT")
@@ -190,8 +185,8 @@ def test_quota():
     config = user("red/bob") + "[tenant.red]\nTotalInboundBytesPerSecond = 1000\n"
     with Lasting(config) as broker:
         bob = broker.user("red/bob", "bob")
-        with traced(broker.path("data"), "topic", "#", "--tenant", "red") as trace, \
-                traced(broker.path("data"), "topic", "#") as others:
+        with traced(broker.data, "topic", "#", "--tenant", "red") as trace, \
+                traced(broker.data, "topic", "#") as others:
             for number in range(5):
                 bob.send(publish("t", b"x" * 900, 1, number + 1))
             trace.tells("refused", "has reached its TotalInboundBytesPerSecond", client="bob")

@@ -42,7 +42,7 @@ class Unequal(Site):
                 if one["budget"] == "stored_memory"]
 
     def has_metric(self, line):
-        return line in self.apis[0].raw("GET", "/metrics")[-1].decode().splitlines()
+        return line in self.apis[0].metrics_page().splitlines()
 
 
 @slow

@@ -242,9 +242,7 @@ def test_a_broken_reload_changes_nothing():
             sends(bob, "home/x", 0x10)
             quiet(broker.user("bob", "again"))
         os.unlink(broker.path("acl"))
-        before = len(broker.logged("is kept"))
-        broker.process.send_signal(signal.SIGHUP)
-        until(lambda: len(broker.logged("is kept")) > before, "a missing file")
+        broker.hang_up("is kept")
         sends(bob, "home/x", 0x10)
         check(not broker.logged("plain-secret"), "no secret in the log")
 

@@ -5,9 +5,8 @@ from tests.wire.auth.guarded import sends
 from tests.wire.auth.service import Service
 from tests.wire.auth.stored_users import reason
 from tests.wire.auth.tokens import SECRET, token
-from tests.wire.cluster.helpers import configured
 from tests.wire.harness import OWN, folder, main, slow
-from tools.testbed import equal
+from tools.testbed import Cluster, equal
 from tools.testbed.packets import NOT_AUTHORIZED
 
 INVALID = (None, "", False)
@@ -28,7 +27,7 @@ def invalid_claims(count):
         secret.write_text(SECRET, encoding="ascii")
         config = service.config(f'token_file = "{secret}"\nmax_failures_user = 0\n'
                                 'token_issuer = "us"\ntoken_audience = "mqtt"\n')
-        with configured(*[config] * count) as cluster:
+        with Cluster(count, preamble=config, ready=True) as cluster:
             for node in cluster.nodes:
                 equal(reason(node, "any", token(**good)), 0)
                 admitted = [one for one in claims

@@ -1,11 +1,8 @@
 """A node with users, and checks of what their clients may do."""
 import functools
-import os
-import signal
 
-from tests.wire.harness import folder
 from tests.wire.messages import quiet
-from tools.testbed import Node, equal, run, until
+from tools.testbed import Configured, equal, run
 from tools.testbed.packets import connect, puback, publish, suback, subscribe
 
 # mosquitto_passwd 2.0.11, for "sesame".
@@ -32,25 +29,13 @@ def user(name, password="sesame", rules=""):
     return entry_of(name, password) + rules + "\n"
 
 
-class Guarded(Node):
+class Guarded(Configured):
     """A node with a configuration of its own that can be changed while it runs."""
 
+    has_data = False
+
     def __init__(self, config, loops=2, **files):
-        self.context = folder()
-        self.place = self.context.__enter__()
-        self.files, self.loops = files, loops
-        self.write(config, **files)
-        try:
-            self.start()
-        except BaseException:
-            self.context.__exit__(None, None, None)
-            raise
-
-    def start(self):
-        super().__init__(self.loops, arguments=("--config", self.path("node.toml")))
-
-    def path(self, name):
-        return os.path.join(self.place, name)
+        super().__init__(config, loops, data=self.has_data, files=files)
 
     def write(self, config, **files):
         head = "[[listener]]\nport = 0\n"
@@ -61,14 +46,11 @@ class Guarded(Node):
             with open(self.path(name), "w", encoding="utf-8") as file:
                 file.write(text)
             section += f'{keys[name]} = "{self.path(name)}"\n'
-        with open(self.path("node.toml"), "w", encoding="utf-8") as file:
-            file.write(head + section + config)
+        super().write(head + section + config)
 
     def reload(self, config, outcome="reload: \\d+ users", **files):
         self.write(config, **files)
-        before = len(self.logged(outcome))
-        self.process.send_signal(signal.SIGHUP)
-        until(lambda: len(self.logged(outcome)) > before, f"log line {outcome}")
+        self.hang_up(outcome)
 
     def login(self, name=None, password="sesame", version=5, client="", **options):
         """The socket and its CONNACK."""
@@ -94,11 +76,6 @@ class Guarded(Node):
         one = self.login(*arguments, **options)
         equal(one.connack.reason, reason, f"CONNACK for {arguments}")
         one.expect_end()
-
-    def stop(self, *arguments):
-        code = super().stop(*arguments)
-        self.context.__exit__(None, None, None)
-        return code
 
 
 def sends(client, topic, reason, payload=b"x", retain=False, properties=b""):

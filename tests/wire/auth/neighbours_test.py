@@ -1,15 +1,13 @@
 """One user cannot make another lose messages: not by its client id, and not by joining its group
 with fewer rights. Each case runs on one node and on three."""
 import re
-import signal
 import sys
-import urllib.request
 
 from tests.wire.auth.guarded import user
 from tests.wire.cluster.groups import numbers, work
 from tests.wire.harness import main, on_one_and_three, slow
 from tests.wire.messages import KEPT, leave, quiet, subscribe_all
-from tools.testbed import Cluster, ask, check, equal, until
+from tools.testbed import Cluster, Endpoint, ask, check, equal, until
 from tools.testbed.packets import NOT_AUTHORIZED, connect, publish
 
 ACL = "pattern readwrite devices/%u/#\nuser worker\ntopic readwrite devices/#\n"
@@ -20,8 +18,8 @@ class Site(Cluster):
     """Nodes with the users `worker` and `device`. A single one has no cluster."""
 
     def __init__(self, count, env=None):
-        super().__init__(count, start=False, admin=True)
-        self.env, self.acl = env, f"{self.folder.name}/acl"
+        super().__init__(count, start=False, admin=True, settings=env)
+        self.acl = f"{self.folder.name}/acl"
         self.set_acl(ACL)
         for config in self.configs:
             config.write(seeds=self.seeds if count > 1 else None, preamble=(
@@ -33,16 +31,14 @@ class Site(Cluster):
         for index, node in enumerate(self.nodes):
             if node:
                 self.kill(index)
-        self.start_all(env=self.env)
+        self.start_all()
         self.wait_until_ready()
 
     def set_acl(self, text):
         with open(self.acl, "w", encoding="utf-8") as file:
             file.write(text)
         for node in filter(None, self.nodes):
-            before = len(node.logged(r"reload: \d+ users"))
-            node.process.send_signal(signal.SIGHUP)
-            until(lambda: len(node.logged(r"reload: \d+ users")) > before, "the reload")
+            node.hang_up()
 
     def login(self, index, name, client, reason=0, version=5, **options):
         one = self.nodes[index % len(self.nodes)].socket(version)
@@ -112,9 +108,8 @@ def test_a_clean_start_does_not_end_the_session_of_another_user(count):
 def test_replace_counts_and_logs_the_messages_that_it_drops(count):
     with Site(count, {"auth.foreign_session": "replace"}) as site:
         def counted(config):
-            url = f"http://127.0.0.1:{config.admin_port}/metrics"
-            with urllib.request.urlopen(url, timeout=5) as got:
-                return sum(map(int, re.findall(rb'reason="session_replaced"} (\d+)', got.read())))
+            page = Endpoint(config.admin_port).metrics_page()
+            return sum(map(int, re.findall(r'reason="session_replaced"} (\d+)', page)))
         for clean, messages, total in ((True, 20, 20), (False, 3, 23)):
             leave(site.worker("devices/#"))
             site.publish(messages, "other")

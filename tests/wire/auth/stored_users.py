@@ -1,9 +1,8 @@
 """Users that the cluster stores, and logins of their devices."""
-import http.client
 import json
 import pathlib
 
-from tools.testbed import Node, ask, ctl
+from tools.testbed import Configured, ask, ctl
 from tools.testbed.packets import connect
 
 COMMON_NAME = "AWS IoT Certificate"
@@ -24,21 +23,12 @@ def reason(node, name=None, password=None, client="", version=5):
 
 def call(cluster, index, token, operation, **body):
     """Status and JSON; a POST if there is a body."""
-    link = http.client.HTTPConnection("127.0.0.1", cluster.configs[index].admin_port, timeout=20)
-    link.request("POST" if body else "GET", f"/api/{operation}", json.dumps(body) if body else None,
-                 {"Authorization": f"Bearer {token}"})
-    with link.getresponse() as answer:
-        return answer.status, json.load(answer)
+    return cluster.endpoint(index).call("POST" if body else "GET", operation, token, **body)
 
 
 def node_with(place, listener, more=""):
-    """Its data directory is in `data`."""
-    config = pathlib.Path(place, "node.toml")
-    config.write_text(f'[node]\ndata_dir = "{place}/data"\n[auth]\nmax_failures_address = 0\n'
-                      f"[[listener]]\nport = 0\n{listener}\n{more}", encoding="utf-8")
-    node = Node(arguments=("--config", str(config)))
-    node.data = f"{place}/data"
-    return node
+    return Configured(f'[node]\ndata_dir = "{place}/data"\n[auth]\nmax_failures_address = 0\n'
+                      f"[[listener]]\nport = 0\n{listener}\n{more}", place=place)
 
 
 def tls_listener(authority, user_from="fingerprint"):

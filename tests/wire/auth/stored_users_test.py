@@ -3,7 +3,7 @@ import json
 import os
 import signal
 
-from tests.wire.admin.served import Served, Stream, data_of
+from tests.wire.admin.served import Served, Stream
 from tests.wire.auth.guarded import user
 from tests.wire.auth.stored_users import add, call, reason
 from tests.wire.harness import OWN, folder, main, memory, slow
@@ -43,7 +43,7 @@ def test_a_user_from_its_creation_to_its_deletion():
 @OWN
 def test_roles_hold_for_connected_clients_and_through_a_reload():
     with Served() as broker:
-        data = data_of(broker)
+        data = broker.data
         bob = broker.subscriber("#", user_name="bob", password=add(data, "bob"))
         check("does not exist" in ctl(data, "user", "add", "eve", "--roles", "own", fails=True), "")
         check("allow read" in ctl(data, "role", "set", "own", "allow read #", fails=True), "")
@@ -63,7 +63,7 @@ def test_roles_hold_for_connected_clients_and_through_a_reload():
 @OWN
 def test_tenants_and_the_names_of_files():
     with Served(more=user("home/ann")) as broker:
-        data = data_of(broker)
+        data = broker.data
         for words in ("user add home/ann", "user delete home/ann", "tenant disable home",
                       "tenant delete default", "token add ops", "token delete ops"):
             check("configuration" in ctl(data, *words.split(), fails=True), words)
@@ -90,7 +90,7 @@ def test_tenants_and_the_names_of_files():
 @OWN
 def test_bans():
     with Served() as broker:
-        data = data_of(broker)
+        data = broker.data
         secret = add(data, "bob")
         for ban, other in ((("client", "one"), 0), (("user", "bob"), 0),
                            (("address", "127.0.0.0/8"), BANNED)):
@@ -117,7 +117,7 @@ def test_bans():
 @memory(200)
 def test_tokens_and_the_audit_line():
     with Served() as broker:
-        data = data_of(broker)
+        data = broker.data
         ctl(data, "log", "error")
         token = add(data, "robot", "--role", "operate", noun="token")
         equal(broker.call("POST", "user-add", token, name="bob", password="sesame")[0], 200)
@@ -149,7 +149,7 @@ def test_tokens_and_the_audit_line():
 @memory(200)
 def test_an_import_in_pieces():
     with Served() as broker:
-        data, path = data_of(broker), os.path.join(broker.place.name, "names")
+        data, path = broker.data, broker.path("names")
         with open(path, "w", encoding="ascii") as file:
             file.writelines(f"d{number:04}\n" for number in range(2500))
         lines = ctl(data, "user", "import", path, "--generate").split()

@@ -28,9 +28,8 @@ def token(secret=SECRET, algorithm="HS256", **claims):
 class Issued(Guarded):
     """A node that accepts tokens signed with a secret."""
 
-    def __init__(self, config="", secret=SECRET, **files):
-        self.rest = config
-        super().__init__(config, secret=secret, **files)
+    def __init__(self, config="", **files):
+        super().__init__(config, **files)
 
     def write(self, config, secret=SECRET, **files):
         with open(self.path("secret"), "w", encoding="ascii") as file:

@@ -1,9 +1,8 @@
 """The two ends of a bridge, and clients for either."""
 import os
-import urllib.request
 
 from tests.wire.harness import have
-from tools.testbed import Client, Node, Server, WireError, equal, free_ports, until
+from tools.testbed import Client, Endpoint, Node, Server, WireError, equal, free_ports, until
 from tools.testbed.packets import (connect, puback, pubcomp, publish, pubrec, pubrel, suback,
                                    subscribe)
 
@@ -24,7 +23,7 @@ class Mosquitto(Server):
         super().__init__([have("mosquitto"), "-c", self.path], self.port)
 
 
-class Near(Node):
+class Near(Node, Endpoint):
     """A node with a bridge `far`."""
 
     def __init__(self, place, far, topics=TOPICS, more=""):
@@ -54,8 +53,7 @@ class Near(Node):
         until(lambda: len(self.logged("Bridge far: connected to")) >= times, "the bridge is up")
 
     def metric(self, name):
-        with urllib.request.urlopen(f"http://127.0.0.1:{self.admin}/metrics") as answer:
-            lines = answer.read().decode().splitlines()
+        lines = self.metrics_page().splitlines()
         return [float(line.split()[-1]) for line in lines if line.startswith(name)]
 
 

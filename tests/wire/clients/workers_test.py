@@ -91,7 +91,7 @@ class Team(contextlib.ExitStack):
         self.workers, self.starts = [], 0
         self.callback(self.kill)
         try:
-            until(lambda: len(names(self.broker.path("data"))) == 2, "the queues exist")
+            until(lambda: len(names(self.broker.data)) == 2, "the queues exist")
             self.workers += [self.start() for _ in range(size)]
             self.wait(lambda: self.queue()["consumers"] == size, "the workers have subscribed")
         except BaseException:
@@ -119,7 +119,7 @@ class Team(contextlib.ExitStack):
             raise
 
     def queue(self, name="jobs"):
-        return seen(self.broker.path("data"), name)
+        return seen(self.broker.data, name)
 
     def is_empty(self):
         queue = self.queue()
@@ -239,7 +239,7 @@ def late_ack_settles_nothing(modules):
     """A plain `handleMessage` sends its ack on whichever connection is open at done()."""
     node = have("node")
     with Lasting(table()) as broker:
-        client, data = broker.client(), broker.path("data")
+        client, data = broker.client(), broker.data
         for job in ("first", "second", "third"):
             client.exchange(publish("jobs/a", job, 1, 1), puback(1))
         done = subprocess.run([node, os.path.join(SOURCES, "late_ack.js"), str(broker.port)],

@@ -8,7 +8,6 @@ import time
 from tools.testbed import (READY, Cluster, WireError, ask, check, ctl, elapse, equal, fleet, skald,
                            until)
 from tools.testbed.packets import puback, publish, suback, subscribe, unsuback, unsubscribe
-from tools.testbed.ports import free_ports
 from tools.testbed.roamers import Roamers
 
 EVEN_S = 180
@@ -20,10 +19,10 @@ class Growing(Cluster):
     """Has files for `count` nodes, of which the first three are the seeds."""
 
     def __init__(self, count, preamble=""):
-        super().__init__(count, 1, admin=True, start=False)
-        self.public = free_ports(count)
-        for config, port in zip(self.configs, self.public):
-            config.write(port=port, seeds=self.seeds[:3], preamble=preamble)
+        super().__init__(count, 1, admin=True, start=False, public=True, preamble=preamble)
+
+    def configure(self, index, seeds):
+        super().configure(index, seeds[:3])
 
     def add(self, indexes, **options):
         for index in indexes:

@@ -4,12 +4,11 @@ import re
 import shutil
 import signal
 import sys
-import urllib.request
 from concurrent import futures
 
 from tests.wire.cluster.helpers import goes_on, id_of, inbox_ranges, recover, wait_for_inbox_voters
 from tests.wire.harness import OWN, Skip, main, memory, slow
-from tools.testbed import READY, Cluster, ask, check, ctl, elapse, free_ports, run, until
+from tools.testbed import READY, Cluster, ask, check, ctl, elapse, run, until
 
 
 @slow
@@ -103,16 +102,10 @@ def expect_no_service(cluster, indexes):
 @OWN
 @memory(400)
 def test_dead_voters_do_not_count_in_the_metric_of_ranges_at_risk():
-    with Cluster(start=False) as cluster:
-        ports = free_ports(2)
-        for index, port in enumerate(ports):
-            with open(cluster.config(index), "a", encoding="ascii") as file:
-                file.write(f"[admin]\nport = {port}\n")
-        cluster.start_all()
+    with Cluster(admin=True) as cluster:
 
         def at_risk():
-            pages = [urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics").read().decode()
-                     for port in ports]
+            pages = [cluster.endpoint(index).metrics_page() for index in range(2)]
             return sum(int(re.search(r"^skald_ranges_short_of_voters (\d+)", page, re.M)[1])
                        for page in pages)
         until(lambda: cluster.has_voters(3) and at_risk() == 0, "three voters", READY)
@@ -156,10 +149,7 @@ def test_a_replaced_node_loses_its_seats_also_after_restarts():
 @OWN
 @memory(400)
 def test_a_node_says_that_nobody_has_some_ranges():
-    with Cluster(4, start=False) as cluster:
-        with open(cluster.config(3), "a", encoding="ascii") as file:
-            file.write("[store.inbox]\nhold_replicas = false\n")
-        cluster.start_all()
+    with Cluster(4, preamble=["", "", "", "[store.inbox]\nhold_replicas = false\n"]) as cluster:
         wait_for_inbox_voters(cluster, (0, 1, 2))
         for index in range(4):
             cluster.kill(index)

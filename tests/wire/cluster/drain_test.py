@@ -16,8 +16,7 @@ class Drained(Cluster):
     """Three nodes with HTTP endpoints."""
 
     def __init__(self):
-        super().__init__(admin=True, spread=True)
-        self.wait_until_ready()
+        super().__init__(spread=True, ready=True)
         until(lambda: self.has_voters(3), "three voters", READY)
 
     def drains(self, index):

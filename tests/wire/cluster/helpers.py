@@ -1,8 +1,6 @@
 """What the cases about clusters share."""
-import contextlib
 import re
 import sys
-import urllib.request
 
 from tests.wire.messages import KEPT
 from tools.testbed import PATIENCE, READY, Cluster, ask, equal, free_ports, run, until
@@ -22,17 +20,6 @@ def with_defaults(count=3, spread=False):
 def cluster_id(node):
     found = [re.search(r"cluster ([0-9a-f]{16}): ", line) for line in node.log]
     return next(one.group(1) for one in reversed(found) if one)
-
-
-@contextlib.contextmanager
-def configured(*preambles):
-    """A node for each piece of TOML. One node runs without a cluster."""
-    with Cluster(len(preambles), start=False, admin=True) as cluster:
-        for config, preamble in zip(cluster.configs, preambles):
-            config.write(preamble=preamble, seeds=cluster.seeds if len(preambles) > 1 else None)
-        cluster.start_all()
-        cluster.wait_until_ready()
-        yield cluster
 
 
 def goes_on(nodes):
@@ -71,10 +58,7 @@ class Zoned(Cluster):
     """Nodes in three zones, with public addresses that outlast a restart."""
 
     def __init__(self, count, loops=2):
-        super().__init__(count, loops, admin=True, start=False)
-        self.public = free_ports(count)
-        for config, port in zip(self.configs, self.public):
-            config.write(port=port)
+        super().__init__(count, loops, admin=True, start=False, public=True)
 
     def start(self, index, *arguments, env=None):
         return super().start(index, *arguments, env={
@@ -88,9 +72,7 @@ def check_no_wills(cluster):
 
 def metrics(cluster, index):
     """Pairs of a name with its labels, and a value."""
-    url = f"http://127.0.0.1:{cluster.configs[index].admin_port}/metrics"
-    with urllib.request.urlopen(url, timeout=5) as answer:
-        return re.findall(r"^(skald_.*) (\S+)$", answer.read().decode(), re.M)
+    return re.findall(r"^(skald_.*) (\S+)$", cluster.endpoint(index, 5).metrics_page(), re.M)
 
 
 class Nodes:

@@ -1,6 +1,5 @@
 """Certificates between nodes, by the recipes of docs/guides/node-certificates.md: making,
 renewing and revoking them."""
-import http.client
 import pathlib
 import re
 import shlex
@@ -12,7 +11,7 @@ import time
 
 from tests.docs.page import blocks
 from tests.wire.harness import OWN, folder, main, memory, slow
-from tools.testbed import Cluster, check, equal, free_ports, run, until
+from tools.testbed import Cluster, check, equal, run, until
 from tools.testbed.packets import publish
 
 DAY = 86400
@@ -40,8 +39,7 @@ class Certified(Cluster):
     """Nodes that have the documented keys, and only ports and folders besides."""
 
     def __init__(self, count=3):
-        self.admin = free_ports(count)
-        super().__init__(count, loops=1, start=False, tls=False)
+        super().__init__(count, loops=1, start=False, tls=False, admin=True)
         self.place = self.folder.name
         self.files = pathlib.Path(self.place, "certificates")
         skald(self.place, recipe("skald cert --env"))
@@ -52,7 +50,7 @@ class Certified(Cluster):
         text = text.replace("[node]\n", f'[node]\ndata_dir = "{self.data(index)}"\n')
         text = text.replace("[cluster]\n", f"[cluster]\nport = {self.ports[index]}\n"
                                            f"seed_endpoints = {seeds}\n")
-        text += f"[[listener]]\nport = 0\n[admin]\nport = {self.admin[index]}\n"
+        text += f"[[listener]]\nport = 0\n[admin]\nport = {self.configs[index].admin_port}\n"
         pathlib.Path(self.config(index)).write_text(text, "utf-8")
 
     def renew(self, name, options=""):
@@ -62,16 +60,11 @@ class Certified(Cluster):
 
     def reload(self, *indexes):
         for node in (self.nodes[index] for index in indexes):
-            before = len(node.logged(r"reload: \d+ users"))
-            node.process.send_signal(signal.SIGHUP)
-            until(lambda: len(node.logged(r"reload: \d+ users")) > before, "the reload")
+            node.hang_up()
 
     def days_left(self, index, file):
-        link = http.client.HTTPConnection("127.0.0.1", self.admin[index], timeout=20)
-        link.request("GET", "/metrics")
         found = re.search(rf'skald_certificate_expires_seconds{{file=".*/{file}"}} (\S+)',
-                          link.getresponse().read().decode())
-        link.close()
+                          self.endpoint(index).metrics_page())
         return found and round((float(found.group(1)) - time.time()) / DAY)
 
     def shown(self, index):

@@ -2,22 +2,19 @@
 import pathlib
 import re
 import time
-import urllib.request
 
 from tests.wire.certificates import Authority
-from tests.wire.cluster.helpers import configured
 from tests.wire.harness import OWN, folder, main, slow
 from tests.wire.listeners.transports import TLS, TlsClient, tls_listener
-from tools.testbed import WireError, ask, check, ctl, equal, free_ports, until
+from tools.testbed import Cluster, WireError, ask, check, ctl, equal, free_ports, until
 
 DAY = 86400
 
 
 def days_left(cluster, metric="expires"):
     """By the name of the file, on the first node."""
-    with urllib.request.urlopen(f"http://127.0.0.1:{cluster.configs[0].admin_port}/metrics") as got:
-        found = re.findall(rf'skald_certificate_{metric}_seconds{{file=".*/(.*)\.pem"}} (\S+)',
-                           got.read().decode())
+    found = re.findall(rf'skald_certificate_{metric}_seconds{{file=".*/(.*)\.pem"}} (\S+)',
+                       cluster.endpoint(0).metrics_page())
     equal(len(found), len(dict(found)), "series for each file")
     return {name: round((float(at) - time.time()) / DAY) for name, at in found}
 
@@ -53,7 +50,7 @@ def a_revocation_list_expires(count):
         device = authority.sign("device")
         lists = joined(authority.path("lists.pem"), authority.revoke(valid=(-25 * DAY, 5 * DAY)))
         config = for_devices(authority, authority.file, f'revoked_file = "{lists}"\n')
-        with configured(config, *[""] * (count - 1)) as cluster:
+        with Cluster(count, preamble=[config, *[""] * (count - 1)], ready=True) as cluster:
             node = cluster.nodes[0]
             node.wait_for_log("lists.pem: the revocation list expires in [45] days")
             shown('lists.pem": the revocation list expires in')
@@ -107,7 +104,7 @@ def test_authorities_chains_bridges_and_sinks():
                   + bridge + files("bridge") + bridge + f'name = "public"\nca_file = "{bundle}"\n'
                   + f'[[sink]]\ntype = "http"\nfilter = "a"\nurl = "https://{far}"\n{files("sink")}'
                   + f'[auth]\nhttp_url = "https://{far}"\nhttp_ca_file = "{middle.file}"\n')
-        with configured(config) as cluster:
+        with Cluster(1, preamble=config, ready=True) as cluster:
             soon = {"clients": 9, "bridge": 9, "sink": 9, "middle": 9, "bridge-ca": 8, "sink-ca": 8}
             equal(days_left(cluster), {"localhost-1": 365, **soon})
             until(lambda: sorted(soon) == sorted(re.findall(

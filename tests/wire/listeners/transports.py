@@ -4,33 +4,20 @@ import os
 import ssl
 import struct
 
-from tests.wire.harness import folder
-from tools.testbed import Client, Node, check, equal, until
+from tools.testbed import Client, Configured, check, equal, until
 from tools.testbed.packets import connect, publish, suback, subscribe
 
 TLS, WS, WSS = "MQTT over TLS", "MQTT over WebSocket", "MQTT over WebSocket and TLS"
 
 
-class Listening(Node):
+class Listening(Configured):
     """A node with these `[[listener]]` tables, each on a free port."""
 
-    def __init__(self, *listeners, rest="", place=None, authority=None):
-        self.context = folder()
-        self.place = place or self.context.name
-        self.authority = authority
-        self.config = os.path.join(self.place, "node.toml")
-        with open(self.config, "w", encoding="utf-8") as file:
-            for listener in listeners:
-                port = "" if "bind" in listener else 'bind = "127.0.0.1"\n'
-                file.write(f"[[listener]]\nport = 0\n{port}{listener}\n")
-            file.write(rest)
-        super().__init__(2, arguments=("--config", self.config))
+    def __init__(self, *listeners, rest=""):
+        tables = ["[[listener]]\nport = 0\n" + ("" if "bind" in one else 'bind = "127.0.0.1"\n')
+                  + f"{one}\n" for one in listeners]
+        super().__init__("".join(tables) + rest)
         until(lambda: len(self.logged("listens on")) == len(listeners), "all listeners")
-
-    def stop(self, *arguments):
-        code = super().stop(*arguments)
-        self.context.cleanup()
-        return code
 
 
 class TlsClient(Client):

@@ -6,9 +6,8 @@ import subprocess
 
 from tests.wire.auth.guarded import sends
 from tests.wire.auth.stored_users import reason
-from tests.wire.cluster.helpers import configured
 from tests.wire.harness import OWN, Skip, folder, main, memory, slow
-from tools.testbed import Node, ask, check, ctl, equal, run
+from tools.testbed import Cluster, Node, ask, check, ctl, equal, run
 from tools.testbed.packets import BAD_PASSWORD, NOT_AUTHORIZED
 
 CONFIG = "[auth]\nmax_failures_address = 0\nmax_failures_user = 0\n"
@@ -48,7 +47,7 @@ def log_in(cluster, names, password=PASSWORD):
 
 
 def hashes_of_hashlib(count, write):
-    with configured(*[CONFIG] * count) as cluster:
+    with Cluster(count, preamble=CONFIG, ready=True) as cluster:
         data = cluster.data(0)
         hashes = {f"{name}-{position}": digest(text, name)
                   for name in ("md5", "sha1", "sha224", "sha256", "sha384", "sha512")
@@ -86,7 +85,7 @@ def test_bcrypt():
             raise Skip("python3-bcrypt is not installed")
         return done.stdout.strip()
 
-    with configured(CONFIG) as cluster:
+    with Cluster(1, preamble=CONFIG, ready=True) as cluster:
         for password in (b"long" * 200, b"\xff\xff\xa3", PASSWORD.encode()):
             hashes = {"a": hashed(password, b"2a"), "b": hashed(password, b"2b")}
             hashes["y"] = hashes["b"].replace("$2b$", "$2y$")
@@ -99,7 +98,7 @@ def test_bcrypt():
 @OWN
 @memory(200)
 def test_clear_passwords_are_hashed():
-    with configured(CONFIG) as cluster:
+    with Cluster(1, preamble=CONFIG, ready=True) as cluster:
         data = cluster.data(0)
         take(data, f'\ufeffpassword, user_id\r\n{PASSWORD}, ann\r\n\r\n"a,""b",quoted\r\n"ab,bare')
         plain = {"prefix": SALT + PASSWORD, "suffix": PASSWORD + SALT, "disable": PASSWORD}
@@ -117,7 +116,7 @@ def test_superusers_and_namespaces():
     text = "user_id,is_superuser,namespace,created,password_hash\n" + "".join(
         f"{one},today,{digest(PASSWORD)}\n"
         for one in ("root,true,", "ann,false,", "bob,,home", "home/eve,false,"))
-    with configured(CONFIG) as cluster:
+    with Cluster(1, preamble=CONFIG, ready=True) as cluster:
         data, node = cluster.data(0), cluster.nodes[0]
         ctl(data, "role", "set", "device", "allow publish up")
         check("line 4: the tenant" in take(data, text, fails=True), "the line of the file")

@@ -11,27 +11,8 @@ import time
 from tests.wire.admin.monitored import Seen, hashed, of, two_tenants, user, values_of
 from tests.wire.harness import OWN, Skip, folder, main, slow
 from tests.wire.nodes import run_config
-from tools.testbed import Node, check, equal, run, until
+from tools.testbed import Configured, Node, check, equal, run, until
 from tools.testbed.packets import connect, publish, suback, subscribe
-
-
-class Configured(Node):
-    """A node with a configuration file that a case rewrites."""
-
-    def __init__(self, config, **options):
-        self.place = folder()
-        self.path = os.path.join(self.place.name, "node.toml")
-        self.write(config)
-        super().__init__(1, arguments=("--config", self.path), **options)
-
-    def write(self, config):
-        with open(self.path, "w", encoding="utf-8") as file:
-            file.write(config)
-
-    def stop(self, *arguments):
-        code = super().stop(*arguments)
-        self.place.cleanup()
-        return code
 
 
 # -- start
@@ -76,7 +57,7 @@ def test_listens_on_both_addresses_of_localhost():
         raise Skip(f"no ::1: {why}") from why
     finally:
         probe.close()
-    for start in (lambda: Node(1), lambda: Configured("[[listener]]\nport = 0\n")):
+    for start in (lambda: Node(1), lambda: Configured("[[listener]]\nport = 0\n", 1)):
         with start() as broker:
             for address in ("127.0.0.1", "::1"):
                 with socket.create_connection((address, broker.port), 10) as link:
@@ -207,7 +188,7 @@ def test_signals_of_other_brokers():
 
 @OWN
 def test_reload_names_what_needs_a_restart():
-    with Configured("[[listener]]\nport = 0\n[admin]\nsys_interval_s = 5\n") as broker:
+    with Configured("[[listener]]\nport = 0\n[admin]\nsys_interval_s = 5\n", 1) as broker:
         broker.write("[[listener]]\nport = 0\n[admin]\nsys_interval_s = 7\n[mqtt]\n"
                      f"max_inflight = 77\n[[user]]\nname = 'a'\npassword = '{hashed()}'\n")
         broker.process.send_signal(signal.SIGHUP)

@@ -6,7 +6,6 @@ import re
 import shutil
 import sys
 import time
-import urllib.request
 
 from tests.mqtt.sink.real.cases import Sinking, send
 from tests.mqtt.sink.real.targets import Http
@@ -93,8 +92,7 @@ def times_of_day(site):
         yield name, site.ask("client", name)["client"][0]["since_ms"], 0
     for node in site.ask("status")["nodes"]:
         yield "serves since", node["epoch"], 0
-    with urllib.request.urlopen(f"http://127.0.0.1:{site.configs[0].admin_port}/metrics") as got:
-        start = re.search(rb"\nprocess_start_time_seconds (\S+)", got.read()).group(1)
+    start = re.search(r"\nprocess_start_time_seconds (\S+)", site.endpoint(0).metrics_page())[1]
     yield "start", float(start) * 1000, 0
 
 

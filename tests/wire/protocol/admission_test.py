@@ -94,7 +94,7 @@ def test_qos_0_beyond_the_retained_limit_is_delivered_and_counted():
         device.exchange(PINGREQ, PINGRESP)
         check("status" not in site.ctl("retained", "#"), "it is retained")
         until(lambda: 'skald_retained_refused_total{tenant="default"} 1'
-              in site.apis[0].raw("GET", "/metrics")[2].decode(), "it is counted")
+              in site.apis[0].metrics_page(), "it is counted")
 
 
 @OWN

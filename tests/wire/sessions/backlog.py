@@ -10,11 +10,7 @@ class Site(Cluster):
     """Nodes that are ready. A single one has no cluster."""
 
     def __init__(self, count, env=None, preamble=""):
-        super().__init__(count, start=False, admin=True)
-        for config in self.configs:
-            config.write(seeds=self.seeds if count > 1 else None, preamble=preamble)
-        self.start_all(env=env)
-        self.wait_until_ready()
+        super().__init__(count, settings=env, preamble=preamble, ready=True)
 
     def ask(self, *words):
         return ask(self.data(0), *words)

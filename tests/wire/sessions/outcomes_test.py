@@ -91,7 +91,7 @@ def test_a_deleted_member_does_not_fill_its_group():
     rules = "subscribe = ['d/#']\nreceive = ['d/own']"
     with Lasting(user("writer") + user("device", rules=rules) +
                  "[mqtt]\nmax_group_bytes = 100000\n") as broker:
-        data = broker.path("data")
+        data = broker.data
         secret = ask(data, "user", "add", "gone")["secrets"][0]["secret"]
         leave(member(broker, "gone", group, user_name="gone", password=secret))
         device = member(broker, "device", group, user_name="device", password="sesame")

@@ -6,7 +6,7 @@ import time
 from tests.wire.admin.monitored import hashed
 from tests.wire.harness import OWN, main, slow
 from tests.wire.messages import KEPT
-from tests.wire.nodes import node_with_settings
+from tests.wire.nodes import node1
 from tools.testbed import Cluster, ask, check, ctl, equal, until
 from tools.testbed.packets import SESSION_EXPIRY, disconnect, prop, puback, publish, subscribe, user
 
@@ -31,7 +31,7 @@ def story(watcher, count):
 
 @OWN
 def test_events_have_the_fields_of_emqx():
-    with node_with_settings(ON + f'[[queue]]\nname = "q"\nfilter = "{EVENTS}"\n') as broker:
+    with node1(ON + f'[[queue]]\nname = "q"\nfilter = "{EVENTS}"\n') as broker:
         watchers = [broker.subscriber((one, 1))
                     for one in (EVENTS, "$share/g/" + EVENTS, "$queue/q")]
         device = broker.client("d", keep_alive=30, properties=KEPT + user("a", '"\n\\'))
@@ -56,7 +56,7 @@ def test_events_have_the_fields_of_emqx():
 
 @OWN
 def test_each_end_has_its_reason():
-    with node_with_settings(ON) as broker:
+    with node1(ON) as broker:
         watcher = broker.subscriber(EVENTS)
         for reason, end in (("tcp_closed", lambda device: device.close()),
                             ("protocol_error", lambda device: device.send(b"\0\0")),
@@ -71,7 +71,7 @@ def test_each_end_has_its_reason():
 
 @OWN
 def test_any_id_is_one_level():
-    with node_with_settings(ON) as broker:
+    with node1(ON) as broker:
         watcher = broker.subscriber("$SYS/brokers/+/clients/+/connected")
         levels = []
         for name in ("d/+#%ä\t", "d" + "/" * 65534, "d" + "/" * 65533):
@@ -87,7 +87,7 @@ def test_any_id_is_one_level():
 def test_the_state_ends_with_the_session():
     def kept():
         return ask(broker.data, "retained", STATES + "d")["messages"]
-    with node_with_settings(ON) as broker:
+    with node1(ON) as broker:
         device = broker.client("d", properties=prop(SESSION_EXPIRY, 1))
         until(kept, "its state")
         watcher = broker.subscriber(STATES + "d")
@@ -107,7 +107,7 @@ def test_only_a_named_right_reads_and_nobody_writes():
 
     def login(name):
         return {"user_name": name, "password": "sesame"}
-    with node_with_settings(ON + users + "[admin]\nsys_interval_s = 0\n") as broker:
+    with node1(ON + users + "[admin]\nsys_interval_s = 0\n") as broker:
         equal(broker.client(**login("stats")).ask(subscribe(1, EVENTS)).codes, [0x87])
         backend = broker.subscriber((EVENTS, 1), **login("backend"))
         blind = [broker.subscriber("#", "$SYS/#", **login("free")),
@@ -123,7 +123,7 @@ def test_only_a_named_right_reads_and_nobody_writes():
 
 @OWN
 def test_a_hint_while_it_is_off_and_a_switch_at_run_time():
-    with node_with_settings("") as broker:
+    with node1("") as broker:
         watcher = broker.subscriber(EVENTS)
         until(lambda: broker.logged(r'set presence = "events" in \[tenant.default\]'), "a hint")
         broker.client("d-unseen")
@@ -137,11 +137,7 @@ def test_a_hint_while_it_is_off_and_a_switch_at_run_time():
 @slow
 @OWN
 def test_the_death_of_a_node_disconnects_its_clients():
-    with Cluster(start=False, admin=True) as cluster:
-        for config in cluster.configs:
-            config.write(preamble=ON)
-        cluster.start_all()
-        cluster.wait_until_ready()
+    with Cluster(preamble=ON, ready=True) as cluster:
         until(lambda: cluster.has_voters(3), "three voters")
         watcher = cluster.nodes[1].subscriber((EVENTS, 1), version=4, name="w", clean=False)
         for number in range(20):

@@ -22,7 +22,7 @@ def expect_hidden(site, logged):
     until(lambda: any(node.logged(logged) for node in site.nodes), f"the log has {logged}")
     texts = [("the log", "".join(node.log)) for node in site.nodes]
     for api in site.apis:
-        texts.append(("metrics", api.raw("GET", "/metrics")[2].decode()))
+        texts.append(("metrics", api.metrics_page()))
         for name, method, sample in operations(api.document()):
             sample = {"name": "dead:out"} if name == "peek" else sample
             texts.append((name, json.dumps(api.call(method, name, site.tokens["read"], **sample))))

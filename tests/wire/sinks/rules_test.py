@@ -126,7 +126,7 @@ def test_any_node_skips_just_the_message_that_blocks():
             until(lambda: sink()["blocked_topic"] == topic, f"{topic} blocks", SOON)
             name = until(lambda: sink()["blocked_id"], "its id")
             until(lambda: f"blocked by the message {name}" in site.ctl("sinks"), "ctl sinks")
-            until(lambda: any(f'message="{name}"}} 1' in api.raw("GET", "/metrics")[2].decode()
+            until(lambda: any(f'message="{name}"}} 1' in api.metrics_page()
                               for api in site.apis), "the metric")
             check(name in site.ctl("sink", "skip", "out"), "the answer")
         until(lambda: sink()["lag_messages"] == 0, "the rest", SOON)

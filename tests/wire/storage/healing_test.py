@@ -8,7 +8,7 @@ from tests.wire.admin.problem_scenes import Witness, send, with_slow_disk
 from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.messages import take
 from tests.wire.sessions.helpers import session
-from tools.testbed import READY, Cluster, check, ctl, elapse, equal, free_ports, manage, run, until
+from tools.testbed import READY, Cluster, check, ctl, elapse, equal, manage, run, until
 from tools.testbed.damage import flip, hashes_of, largest, zero_end
 from tools.testbed.packets import publish
 
@@ -17,13 +17,10 @@ class Shop(Cluster):
     """Three nodes with a queue of jobs."""
 
     def __init__(self):
-        super().__init__(3, loops=1, admin=True)
+        super().__init__(3, loops=1, admin=True, public=True)
         self.jobs = []
         self.wait_until_whole()
         ctl(self.data(0), "declare", "jobs", "jobs")
-
-    def configure(self, index, seeds):
-        self.configs[index].write(seeds=seeds, port=free_ports(1)[0])
 
     def wait_until_whole(self):
         until(lambda: self.has_voters(3), "three voters", READY)

@@ -28,7 +28,7 @@ def retained(broker, count):
 def test_they_are_visible_at_once_and_cost_few_syncs():
     with Served("") as broker:
         def syncs():
-            text = broker.raw("GET", "/metrics")[2].decode()
+            text = broker.metrics_page()
             return sum(map(float, re.findall(r"\nskald_log_sync_seconds_count.* (\S+)", text)))
         before = syncs()
         change_states(broker, 200)

@@ -26,7 +26,7 @@ def verify(*words):
 
 
 def metric(site, name):
-    text = site.api.raw("GET", "/metrics")[2].decode()
+    text = site.api.metrics_page()
     return float(re.search(rf"^skald_backup_{name} (\S+)", text, re.M)[1])
 
 

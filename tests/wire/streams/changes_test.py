@@ -16,7 +16,7 @@ QUOTA = "[tenant.default]\nTotalQueueBytes = 4000000\n"
 @OWN
 def test_a_lower_max_bytes_erases_only_the_excess():
     with Lasting("") as broker:
-        data, payloads = broker.path("data"), [os.urandom(1000) for _ in range(3001)]
+        data, payloads = broker.data, [os.urandom(1000) for _ in range(3001)]
         ctl(data, "stream", "add", "past", "s/#", "--partitions", "1")
         store(broker.client(), "s/a", payloads[:-1])
         ctl(data, "stream", "set", "past", "--max-bytes", "2000000")
@@ -46,10 +46,10 @@ def test_a_shorter_age_erases_only_what_is_too_old():
 def test_streams_that_cannot_roll_over_within_the_quota_are_refused():
     with Lasting(QUOTA) as broker:
         def refused(*words):
-            said = ctl(broker.path("data"), "stream", *words, fails=True)
+            said = ctl(broker.data, "stream", *words, fails=True)
             check("TotalQueueBytes" in said, said)
         refused("add", "past", "s/#")
-        ctl(broker.path("data"), "stream", "add", "past", "s/#", "--max-bytes", "3000000",
+        ctl(broker.data, "stream", "add", "past", "s/#", "--max-bytes", "3000000",
             "--partitions", "1")
         refused("set", "past", "--max-bytes", "5000000")
         refused("add", "second", "t/#", "--max-bytes", "3000000")
@@ -60,7 +60,7 @@ def test_streams_that_cannot_roll_over_within_the_quota_are_refused():
 @OWN
 def test_such_a_stream_from_a_file_is_a_problem():
     with Lasting(QUOTA + table()) as broker:
-        Witness(broker.path("data")).sees(stream_too_large="past")
+        Witness(broker.data).sees(stream_too_large="past")
 
 
 @OWN

@@ -90,7 +90,7 @@ def test_it_finds_the_stream_or_says_how_to_make_one():
 def test_presence_events_are_kept_by_client_id():
     events = "$SYS/brokers/+/clients/"
     with Lasting("[tenant.default]\npresence = 'events'\n") as broker:
-        data = broker.path("data")
+        data = broker.data
         ctl(data, "stream", "add", "presence", events + "#")
         for name in ("one", "other", "one"):
             broker.client(name).close()
@@ -100,7 +100,7 @@ def test_presence_events_are_kept_by_client_id():
 @OWN
 def test_properties_and_the_chart_by_command():
     with Served(table()) as broker:
-        data = os.path.join(broker.place.name, "data")
+        data = broker.data
         sent = {"content_type": "text/plain", "response_topic": "r", "payload_is_utf8": True,
                 "user_properties": [{"name": "time", "value": 'a,"b"'}]}
         broker.command("publish", topic="s/1", payload="-2.5", correlation_data="abc", **sent)
@@ -117,7 +117,7 @@ def test_properties_and_the_chart_by_command():
 @OWN
 def test_a_chart_refuses_huge_parameters():
     with Served(table()) as broker:
-        data = os.path.join(broker.place.name, "data")
+        data = broker.data
         broker.command("publish", topic="s/1", payload=json.dumps({"id": "a", "n": [1] * 2000}))
         check("s/1 a " in ctl(data, "chart", "s/1", "--by", "," * 1022 + "id"), "the longest")
         for name, size in (("by", 120_000), ("by", 1025), ("field", 201)):

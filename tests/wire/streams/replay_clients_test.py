@@ -31,7 +31,7 @@ def reads_on(command, modules=""):
         with Server(command(str(broker.port)), log_file=broker.path("printed"), cwd=broker.place,
                     environment={**os.environ, "NODE_PATH": modules}) as reader:
             until(lambda: len(got()) > 300, "the replay has begun", LONG)
-            ctl(broker.path("data"), "disconnect", "chart")
+            ctl(broker.data, "disconnect", "chart")
             before = len(got())
             store(writer, "sensors/kitchen/t", numbers(100, 1500))
             until(lambda: b"1599" in got(), "the replay goes on", LONG)

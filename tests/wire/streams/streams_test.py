@@ -69,7 +69,7 @@ def test_a_position_outlasts_a_subscribe_an_unsubscribe_and_a_restart():
         equal(take(reader, 2), numbers(2))
         open_id = reader.next().packet_id
         leave(reader)
-        until(lambda: ask(broker.path("data"), "clients", "--state", "away")["clients"], "it left")
+        until(lambda: ask(broker.data, "clients", "--state", "away")["clients"], "it left")
         broker.kill()
         reader = connect()
         again = reader.next()
@@ -142,7 +142,7 @@ def test_an_expired_message_is_skipped_but_stays_in_the_history():
         elapse(2.1)
         message = broker.subscriber((ALL, 1)).next()
         check(message.payload == b"1000" and message.properties[0x02] < 1000, message.properties)
-        equal(len(ask(broker.path("data"), "history", "s/a")["messages"]), 2)
+        equal(len(ask(broker.data, "history", "s/a")["messages"]), 2)
 
 
 @OWN
@@ -177,7 +177,7 @@ def test_a_reader_that_stops_holds_only_its_position_and_may_be_overtaken():
 
 
 def metric(broker, name):
-    text = broker.raw("GET", "/metrics")[2].decode()
+    text = broker.metrics_page()
     return sum(float(one) for one in re.findall(rf"^{name}(?:{{.*}})? (\S+)$", text, re.M))
 
 
@@ -282,7 +282,7 @@ def test_commands():
 @OWN
 def test_a_tenant_that_is_full_is_refused_and_keeps_its_past():
     with Lasting(table() + "[tenant.default]\nTotalQueueBytes = 4096\nTotalQueues = 1\n") as broker:
-        data = broker.path("data")
+        data = broker.data
         reasons = publish_many(broker.client(), "s/a", [bytes(500)] * 20)
         kept = described(data)["messages"]
         check(5 < kept < 10, kept)

@@ -4,7 +4,7 @@ import time
 
 from tests.wire.admin.monitored import hashed
 from tests.wire.harness import OWN, main
-from tests.wire.nodes import node_with_settings
+from tests.wire.nodes import node1
 from tools.testbed import check, equal
 from tools.testbed.packets import prop, puback, publish, user
 
@@ -13,7 +13,7 @@ COPIES = "$sparkplug/certificates/"
 
 @OWN
 def test_the_publisher_is_named_and_cannot_be_forged():
-    with node_with_settings('[mqtt]\nallow_anonymous = true\n[tenant.default]\npublisher_properties = true\n'
+    with node1('[mqtt]\nallow_anonymous = true\n[tenant.default]\npublisher_properties = true\n'
               f'[[user]]\nname = "ann"\npassword = "{hashed()}"\n') as broker:
         def expect(*wanted):
             got = reader.next()
@@ -40,7 +40,7 @@ def test_the_publisher_is_named_and_cannot_be_forged():
 def test_births_are_served_to_a_host_that_comes_later():
     topics = ["spBv1.0/g/NBIRTH/n", "spBv1.0/g/NDATA/n", "spBv1.0/g/DBIRTH/n/d",
               "spBv1.0/g/DBIRTH/n/over-the-limit"]
-    with node_with_settings("[tenant.default]\nsparkplug = true\nTotalRetainTopics = 2\n") as broker:
+    with node1("[tenant.default]\nsparkplug = true\nTotalRetainTopics = 2\n") as broker:
         live = broker.subscriber("spBv1.0/#")
         edge = broker.client("edge", 4)
         edge.send(*(publish(topic, topic, version=4) for topic in topics))

@@ -1,7 +1,5 @@
 """What the cases about tenants share: nodes with users that keep their data over kill -9, and
 sessions that outlive their connection."""
-import os
-
 from tests.wire.auth.guarded import Guarded, user
 from tests.wire.messages import leave
 from tools.testbed import PATIENCE, Node, WireError, equal
@@ -11,20 +9,15 @@ from tools.testbed.packets import connect, prop
 class Lasting(Guarded):
     """A node with users and a data directory."""
 
-    def __init__(self, *arguments, **options):
-        self.lives = []  # the logs of those before
-        super().__init__(*arguments, **options)
-
-    def start(self):
-        Node.__init__(self, self.loops, env={"node.data_dir": os.path.join(self.place, "data")},
-                        arguments=("--config", self.path("node.toml")))
+    has_data = True
+    lives = ()  # the logs of its earlier runs
 
     def kill(self):
         """kill -9, and another start on what is left."""
         self.forget_clients()
         self.process.kill()
         self.ended()
-        self.lives.append(self.log)
+        self.lives += (self.log,)
         Node.started.remove(self)
         self.start()
 

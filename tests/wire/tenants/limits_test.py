@@ -1,6 +1,5 @@
 """`skald ctl limits` and `limit`: operators see the limits of tenants, and change them on all
 nodes at once."""
-import os
 import sys
 
 from tests.wire.auth.guarded import user
@@ -27,7 +26,7 @@ def qos_of(client):
 def test_a_node_alone():
     """Changes hold for new clients, also after a reload; then the configuration holds again."""
     with Lasting(user("red/bob") + user("blue/bob") + TABLE) as broker:
-        data = os.path.join(broker.place, "data")
+        data = broker.data
         equal(set(limits(data)), {"TotalConnections", "MaximumQoS"}, "what is set")
         client = broker.login("red/bob")
         equal(qos_of(client), 1, "as configured")
@@ -52,7 +51,7 @@ def test_a_node_alone():
 @OWN
 def test_mistakes_are_explained():
     with Lasting(user("red/bob") + TABLE) as broker:
-        data = os.path.join(broker.place, "data")
+        data = broker.data
         for arguments, wanted in (
                 (("red", "Connections", "1"), "there are: MQTT3Enabled, "),
                 (("red", "MaximumQoS", "3"), "MaximumQoS must be an integer from 0 to 2"),

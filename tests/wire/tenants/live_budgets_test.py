@@ -17,13 +17,9 @@ ALLOW = {"result": "allow"}
 class Site(Cluster):
     """Publishers connect to the last node, all other clients to the first."""
 
-    def __init__(self, count, preamble="", tenants="ab", **options):
-        super().__init__(count, start=False, admin=True)
+    def __init__(self, count, preamble="", tenants="ab", env=None, **options):
         preamble += "".join(user(f"{tenant}/u") for tenant in tenants)
-        for config in self.configs:
-            config.write(seeds=self.seeds if count > 1 else None, preamble=preamble)
-        self.start_all(**options)
-        self.wait_until_ready()
+        super().__init__(count, preamble=preamble, settings=env, ready=True, **options)
 
     def knock(self, tenant, client="", at=0, **options):
         one = self.nodes[at].socket(5)

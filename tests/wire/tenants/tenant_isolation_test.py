@@ -6,7 +6,6 @@ import json
 import select
 import sys
 import time
-import urllib.request
 
 from tests.wire.auth.guarded import user
 from tests.wire.harness import OWN, main, slow
@@ -199,7 +198,6 @@ def stats_are_apart(broker, sides):
     """At rest $SYS and the metrics tell each tenant what it has done itself, and nothing of what it
     said."""
     devices = [device for side in sides for device in side.devices]
-    url = f"http://127.0.0.1:{broker.admin}/metrics"
     text = ""
 
     def values(side):
@@ -215,8 +213,7 @@ def stats_are_apart(broker, sides):
 
     def right():
         nonlocal text
-        with urllib.request.urlopen(url, timeout=10) as answer:
-            text = answer.read().decode()
+        text = broker.metrics_page()
         check("canary" not in text, "a canary in the metrics")
         return all(got == wanted for side in sides for got, wanted in values(side))
     try:

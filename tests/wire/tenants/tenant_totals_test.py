@@ -2,12 +2,11 @@
 import re
 import sys
 import time
-import urllib.request
 
 from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.messages import KEPT
 from tests.wire.tenants.helpers import comes_in
-from tools.testbed import READY, Cluster, check, equal, free_ports, until
+from tools.testbed import READY, Cluster, check, equal, until
 from tools.testbed.packets import QUOTA, connect, publish, subscribe
 
 
@@ -15,18 +14,12 @@ class Limited(Cluster):
     """Clients without a name are of the tenant `default`."""
 
     def __init__(self, **totals):
-        super().__init__(start=False)
-        self.admin = free_ports(3)
-        for index, port in enumerate(self.admin):
-            with open(self.config(index), "a", encoding="ascii") as file:
-                file.write(f"[admin]\nport = {port}\n[tenant.default]\n")
-                file.writelines(f"{total} = {limit}\n" for total, limit in totals.items())
-        self.start_all()
+        super().__init__(admin=True, preamble="[tenant.default]\n" + "".join(
+            f"{total} = {limit}\n" for total, limit in totals.items()))
 
     def used(self, index, total):
         """By all nodes, as this one knows it."""
-        with urllib.request.urlopen(f"http://127.0.0.1:{self.admin[index]}/metrics") as got:
-            text = got.read().decode()
+        text = self.endpoint(index).metrics_page()
         found = re.search(rf'skald_tenant_used_in_cluster{{[^}}]*"{total}"[^}}]*}} (\d+)', text)
         return int(found.group(1))
 
