@@ -9,6 +9,7 @@ import os
 import subprocess
 import sys
 
+from tools.testbed import write_file
 from tools.testbed.debian import Debian, Failed, suite_of_this_machine, why_not
 
 # It has its own view of files: that Debian, with the processes, devices and /tmp of this machine.
@@ -39,8 +40,7 @@ def main():
     print(f"building Skald for {suite}; the first time takes minutes", flush=True)
     if subprocess.run(debian.dev("build"), check=False).returncode != 0:
         return 1
-    with open(program, "w", encoding="utf-8") as file:
-        file.write(PROGRAM.format(root=root))
+    write_file(program, PROGRAM.format(root=root))
     os.chmod(program, 0o755)
     return 0
 

@@ -4,6 +4,7 @@ import subprocess
 import time
 
 from tests.wire.harness import have
+from tools.testbed import write_file
 
 KEY = ("-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes")
 
@@ -38,8 +39,7 @@ class Authority:
         certificate, key, request, extensions = (self.path(f"{file}.{ending}")
                                                  for ending in ("pem", "key", "csr", "ext"))
         self.run("req", *new_key, "-subj", f"/CN={name}", "-utf8", "-keyout", key, "-out", request)
-        with open(extensions, "w", encoding="utf-8") as text:
-            text.write(f"subjectAltName={alternative}\nauthorityKeyIdentifier=keyid\n")
+        write_file(extensions, f"subjectAltName={alternative}\nauthorityKeyIdentifier=keyid\n")
         self.run("x509", "-req", "-in", request, "-CA", self.file, "-CAkey",
                  self.path(f"{self.name}.key"), "-set_serial", str(self.serial), "-days", str(days),
                  "-extfile", extensions, "-out", certificate)
@@ -50,8 +50,7 @@ class Authority:
         database, config = self.path("index.txt"), self.path("ca.conf")
         with open(database, "w", encoding="ascii"):
             pass
-        with open(config, "w", encoding="utf-8") as text:
-            text.write(f"[ca]\ndefault_ca=it\n[it]\ndatabase={database}\ndefault_md=sha256\n")
+        write_file(config, f"[ca]\ndefault_ca=it\n[it]\ndatabase={database}\ndefault_md=sha256\n")
         key = ("-cert", self.file, "-keyfile", self.path(f"{self.name}.key"), "-config", config)
         for certificate in certificates:
             self.run("ca", *key, "-revoke", certificate)

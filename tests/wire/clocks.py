@@ -3,7 +3,7 @@ import os
 import subprocess
 
 from tests.wire.harness import have, preloaded
-from tools.testbed import Node
+from tools.testbed import Node, write_file
 
 SHIM = r"""
 #include <dlfcn.h>
@@ -38,8 +38,7 @@ class WallClock:
                         self.library, "-", "-ldl"], input=SHIM.encode(), check=True)
 
     def step(self, seconds):
-        with open(self.file + ".new", "w", encoding="ascii") as file:
-            file.write(str(seconds))
+        write_file(self.file + ".new", str(seconds))
         os.replace(self.file + ".new", self.file)
 
     def broker(self, data):

@@ -48,12 +48,21 @@ def finish(client, got):
         client.send(pubcomp(got.packet_id))
 
 
-def store(client, topic, payloads):
-    """Keeps 100 publishes in flight."""
-    for first in range(0, len(payloads), 100):
-        some = payloads[first:first + 100]
-        client.send(*(publish(topic, one, 1, at, client.version) for at, one in enumerate(some, 1)))
-        equal([client.next().reason for _ in some], [0] * len(some), "the acks")
+def publish_batches(client, messages, window=100, patience=PATIENCE, **options):
+    """Publishes each (topic, payload) at QoS 1, and returns the reasons of the acks."""
+    reasons = []
+    for first in range(0, len(messages), window):
+        batch = messages[first:first + window]
+        client.send(*(publish(*one, 1, at, client.version, **options)
+                      for at, one in enumerate(batch, 1)))
+        reasons += [client.next(patience).reason for _ in batch]
+    return reasons
+
+
+def store(client, topic, payloads, **options):
+    """Like publish_batches() to one topic. Each message must be accepted for a receiver."""
+    reasons = publish_batches(client, [(topic, one) for one in payloads], **options)
+    equal([one for one in reasons if one], [], "reasons of the acks")
 
 
 def numbers(count, first=0):

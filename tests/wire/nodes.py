@@ -3,7 +3,7 @@ import contextlib
 import os
 
 from tests.wire.harness import folder
-from tools.testbed import Configured, Node, run
+from tools.testbed import Configured, Node, run, write_file
 
 
 @contextlib.contextmanager
@@ -18,8 +18,7 @@ def node(env=None):
 def run_config(text, *arguments):
     with folder() as place:
         path = os.path.join(place, "node.toml")
-        with open(path, "w", encoding="utf-8") as file:
-            file.write(text)
+        write_file(path, text)
         code, out, error = run("node", "--config", path, *arguments)
         return code, out, error, path
 

@@ -14,6 +14,7 @@
     crowd.py     thousands of impatient devices
     fleet.py     many persistent sessions that are away
     debian.py    a fresh Debian in a folder
+    files.py     reads or writes a whole file
     checks.py    expectations, and waits with a deadline
 
 It needs nothing but the standard library. docs/internals/development.md says how its users are run.
@@ -24,10 +25,12 @@ from .cluster import Cluster
 from .commands import ask, ctl, manage, output, run, skald
 from .configured import Configured
 from .endpoint import Endpoint
+from .files import read_file, write_file
 from .node import ROOT, Node, NodeConfig
 from .ports import free_ports
 from .server import Server
 
 __all__ = ["LONG", "PATIENCE", "READY", "ROOT", "Client", "Cluster", "Configured", "Endpoint",
            "Node", "NodeConfig", "Server", "Skip", "WireError", "ask", "check", "ctl", "elapse",
-           "equal", "free_ports", "manage", "output", "run", "skald", "until"]
+           "equal", "free_ports", "manage", "output", "read_file", "run", "skald", "until",
+           "write_file"]

@@ -56,3 +56,8 @@ class Endpoint:
         status, text = self.http("/metrics")
         equal(status, 200, "the status of /metrics")
         return text
+
+    def samples(self, prefix):
+        """The values of the metrics whose lines begin so."""
+        return [float(line.split()[-1]) for line in self.metrics_page().splitlines()
+                if line.startswith(prefix)]

@@ -7,7 +7,7 @@ import sys
 
 from tests.wire.admin.api_site import Site
 from tests.wire.harness import OWN, main, memory, on_one_and_three, slow
-from tests.wire.messages import leave, subscribe_all
+from tests.wire.messages import leave, publish_batches, subscribe_all
 from tools.testbed import LONG, Node, check, ctl, elapse, equal, free_ports, until
 from tools.testbed.packets import PINGREQ, PINGRESP, prop, puback, publish
 
@@ -23,10 +23,8 @@ def stay(site, name, topic="a", **options):
 
 
 def retain(client, *topics):
-    for first in range(0, len(topics), 100):
-        some = topics[first:first + 100]
-        client.send(*[publish(one, "x", 1, n + 1, retain=True) for n, one in enumerate(some)])
-        check(all(client.next().reason < 0x80 for _ in some), "the acks")
+    reasons = publish_batches(client, [(one, "x") for one in topics], retain=True)
+    check(all(one < 0x80 for one in reasons), "the acks")
 
 
 def counts(site, words):

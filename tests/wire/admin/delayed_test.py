@@ -5,7 +5,7 @@ from tests.wire.admin.devices import away
 from tests.wire.admin.queues import seen, table
 from tests.wire.auth.guarded import user
 from tests.wire.harness import OWN, main, memory, slow
-from tests.wire.messages import publish_many, subscribe_all, work
+from tests.wire.messages import publish_many, store, subscribe_all, work
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import ask, check, ctl, equal, until
 from tools.testbed.packets import BAD_FILTER, NOT_AUTHORIZED, QUOTA, prop, publish
@@ -61,10 +61,7 @@ def test_what_a_full_queue_refuses_is_tried_again():
 
 
 def publish_all(broker, topic, count, size):
-    writer = broker.client()
-    for _ in range(count // 50):
-        writer.send(*(publish(topic, bytes(size), 1, at + 1) for at in range(50)))
-        equal([writer.next().reason for _ in range(50)], [0] * 50)
+    store(broker.client(), topic, [bytes(size)] * (count // 50 * 50), window=50)
 
 
 @slow

@@ -8,7 +8,7 @@ from tests.wire.admin.page_steps import log_in, stays_at_home
 from tests.wire.admin.served import Secure, Served, Stream, far_address, operations
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, Bystander, Skip, folder, main, memory, slow
-from tools.testbed import WireError, check, elapse, equal, until
+from tools.testbed import WireError, check, elapse, equal, until, write_file
 from tools.testbed.packets import publish
 
 
@@ -89,8 +89,7 @@ def test_certificates_are_read_anew():
         broker.wait_for_log("served.pem: the certificate expires in (19|20) days")
         metrics = broker.plain(path="/metrics")[1]
         check('skald_certificate_expires_seconds{file="' in metrics, "a metric")
-        with open(broker.authority.path("served.key"), "w", encoding="ascii") as file:
-            file.write("damaged")
+        write_file(broker.authority.path("served.key"), "damaged")
         broker.process.send_signal(signal.SIGHUP)
         broker.wait_for_log(r"old configuration is kept: \[admin\] key_file .*served.key: holds no")
         equal(broker.raw("GET", "/livez")[0], 200, "the old certificate serves")

@@ -10,7 +10,7 @@ import time
 from tests.wire.admin.monitored import TENANTS, Seen, hashed, of, two_tenants, user, values_of
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, Bystander, folder, main, memory, slow
-from tools.testbed import ROOT, Node, check, elapse, equal, free_ports, until
+from tools.testbed import ROOT, Node, check, elapse, equal, free_ports, read_file, until, write_file
 from tools.testbed.packets import (PINGREQ, PINGRESP, prop, puback, publish, suback, subscribe,
                                    unsuback, unsubscribe)
 
@@ -169,13 +169,11 @@ def test_every_metric_is_documented():
         until(lambda: "skald_stream_messages{" in broker.http("/metrics")[1], "the stream")
         table = reference(broker.http("/metrics")[1])
     path = os.path.join(ROOT, "docs/reference/metrics.md")
-    with open(path, encoding="utf-8") as file:
-        before, begin, rest = file.read().partition("<!-- metrics: begin -->\n")
+    before, begin, rest = read_file(path).partition("<!-- metrics: begin -->\n")
     told, end, after = rest.partition("<!-- metrics: end -->")
     check(begin and end, "the markers of docs/reference/metrics.md")
     if os.environ.get("UPDATE_GOLDEN"):
-        with open(path, "w", encoding="utf-8") as file:
-            file.write(before + begin + table + end + after)
+        write_file(path, before + begin + table + end + after)
         return
     differ = sorted(set(table.splitlines()) ^ set(told.splitlines()))
     check(table == told,
@@ -270,8 +268,7 @@ def test_metrics_are_well_formed_and_their_counters_grow():
         equal(broker.metric(of("skald_subscriptions", "red")), 2)
         equal(broker.metric(of("skald_shared_subscriptions", "red")), 1)
         texts.append(broker.http("/metrics")[1])
-        with open(broker.path("node.toml"), "a", encoding="utf-8") as file:
-            file.write(limited)
+        write_file(broker.path("node.toml"), limited, "a")
         broker.process.send_signal(signal.SIGHUP)
         broker.wait_for_log("reload: 2 users, 2 tenants")
         user(broker, "blue/u", "b")

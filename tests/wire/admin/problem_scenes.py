@@ -108,8 +108,7 @@ def with_slow_disk(file):
 
 
 def metric(site, name):
-    lines = site.api.metrics_page().splitlines()
-    return sum(float(line.split()[-1]) for line in lines if line.startswith(name))
+    return sum(site.api.samples(name))
 
 
 def scene_of_leaders_that_change():

@@ -5,9 +5,9 @@ from tests.wire.admin.chromium import Chromium
 from tests.wire.admin.page_steps import HOSTILE, SETS, click, drawn, enter, keep, log_in, shows
 from tests.wire.admin.served import Served
 from tests.wire.harness import OWN, main, memory, slow
-from tests.wire.messages import publish_many
+from tests.wire.messages import publish_batches, publish_many
 from tools.testbed import check, equal, until
-from tools.testbed.packets import prop, publish
+from tools.testbed.packets import prop
 
 
 def look_at(page, topic, *texts):
@@ -16,11 +16,7 @@ def look_at(page, topic, *texts):
 
 
 def store(client, messages, **options):
-    """Publishes each (topic, payload), and awaits the acks."""
-    for first in range(0, len(messages), 100):
-        part = messages[first:first + 100]
-        client.send(*(publish(*one, 1, at, **options) for at, one in enumerate(part, 1)))
-        check(all(client.next().reason < 0x80 for _ in part), "all are taken")
+    check(all(one < 0x80 for one in publish_batches(client, messages, **options)), "all are taken")
 
 
 @OWN

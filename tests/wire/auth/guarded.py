@@ -2,7 +2,7 @@
 import functools
 
 from tests.wire.messages import quiet
-from tools.testbed import Configured, equal, run
+from tools.testbed import Configured, equal, run, write_file
 from tools.testbed.packets import connect, puback, publish, suback, subscribe
 
 # mosquitto_passwd 2.0.11, for "sesame".
@@ -43,8 +43,7 @@ class Guarded(Configured):
         limits = "" if "max_failures" in config else "max_failures_address = 0\n"
         section = "" if "[auth]" in config else "[auth]\n" + limits
         for name, text in files.items():
-            with open(self.path(name), "w", encoding="utf-8") as file:
-                file.write(text)
+            write_file(self.path(name), text)
             section += f'{keys[name]} = "{self.path(name)}"\n'
         super().write(head + section + config)
 

@@ -7,7 +7,7 @@ from tests.wire.auth.guarded import user
 from tests.wire.cluster.groups import numbers, work
 from tests.wire.harness import main, on_one_and_three, slow
 from tests.wire.messages import KEPT, leave, quiet, subscribe_all
-from tools.testbed import Cluster, Endpoint, ask, check, equal, until
+from tools.testbed import Cluster, Endpoint, ask, check, equal, until, write_file
 from tools.testbed.packets import NOT_AUTHORIZED, connect, publish
 
 ACL = "pattern readwrite devices/%u/#\nuser worker\ntopic readwrite devices/#\n"
@@ -35,8 +35,7 @@ class Site(Cluster):
         self.wait_until_ready()
 
     def set_acl(self, text):
-        with open(self.acl, "w", encoding="utf-8") as file:
-            file.write(text)
+        write_file(self.acl, text)
         for node in filter(None, self.nodes):
             node.hang_up()
 

@@ -8,7 +8,7 @@ import termios
 from tests.wire.auth.guarded import SEVEN, Guarded, passwd
 from tests.wire.harness import OWN, folder, main, slow
 from tests.wire.messages import quiet
-from tools.testbed import Node, check, equal, skald, until
+from tools.testbed import Node, check, equal, read_file, skald, until, write_file
 from tools.testbed.packets import BAD_PASSWORD
 
 FAST = ("--memory", "64", "--passes", "1")
@@ -21,8 +21,7 @@ def names(path):
 
 def reads_stdin(pid):
     """It sleeps in read(0, ...): system call 0 on x86-64, 63 on ARM."""
-    with open(f"/proc/{pid}/syscall", encoding="ascii") as file:
-        return file.read().startswith(("0 0x0 ", "63 0x0 "))
+    return read_file(f"/proc/{pid}/syscall").startswith(("0 0x0 ", "63 0x0 "))
 
 
 @slow
@@ -37,8 +36,7 @@ def test_the_passwd_command_keeps_a_file():
         equal(passwd("acme/eve", *fast, password="two")[0], 0)
         equal(passwd("bob", "--file", path, "--pbkdf2", password="three")[0], 0)
         equal(os.stat(path).st_mode & 0o777, 0o640, "its mode stays")
-        with open(path, encoding="utf-8") as file:
-            lines = file.read().splitlines()
+        lines = read_file(path).splitlines()
         equal([line.split(":")[0] for line in lines], ["acme/eve", "bob"])
         check(lines[1].startswith("bob:$7$"), lines[1])
         with Guarded("", passwords="\n".join(lines)) as broker:
@@ -59,15 +57,12 @@ def test_the_passwd_command_keeps_a_file():
 def test_a_file_of_mosquitto_stays_one():
     with folder() as place:
         path = os.path.join(place, "passwords")
-        with open(path, "w", encoding="utf-8") as file:
-            file.write(f"old:{SEVEN}\n")
+        write_file(path, f"old:{SEVEN}\n")
         equal(passwd("new", "--file", path, password="one")[0], 0)
-        with open(path, encoding="utf-8") as file:
-            check("\nnew:$7$" in file.read(), "a hash that Mosquitto cannot read")
+        check("\nnew:$7$" in read_file(path), "a hash that Mosquitto cannot read")
         equal(passwd("key", "--file", path, "--scram", password="one")[0], 0)
         equal(passwd("next", "--file", path, *FAST, password="one")[0], 0)
-        with open(path, encoding="utf-8") as file:
-            check("\nnext:$argon2id$" in file.read(), "the usual hash where Mosquitto cannot read")
+        check("\nnext:$argon2id$" in read_file(path), "the usual hash where Mosquitto cannot read")
 
 
 @OWN

@@ -17,7 +17,7 @@ from tests.wire.auth.tokens import SECRET, token
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, folder, main
 from tests.wire.listeners.transports import TLS, TlsClient, tls_listener
-from tools.testbed import check, equal, until
+from tools.testbed import check, equal, until, write_file
 from tools.testbed.packets import (NOT_AUTHORIZED, PINGREQ, connect, disconnect, prop, puback,
                                    publish, subscribe)
 
@@ -44,8 +44,7 @@ class World:
             self.auth.append(f'http_url = "{service.url}/login"')
         if source == "token":
             self.auth.append(f'token_file = "{place}/secret"')
-            with open(f"{place}/secret", "w", encoding="ascii") as file:
-                file.write(SECRET)
+            write_file(f"{place}/secret", SECRET)
         if source == "certificate":
             self.authority = Authority(place)
             self.certificate = self.authority.sign("bob")

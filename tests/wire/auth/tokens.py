@@ -8,6 +8,7 @@ import subprocess
 
 from tests.wire.auth.guarded import Guarded
 from tests.wire.harness import have
+from tools.testbed import write_file
 
 SECRET = "a secret that has more than 32 bytes"
 
@@ -32,8 +33,7 @@ class Issued(Guarded):
         super().__init__(config, **files)
 
     def write(self, config, secret=SECRET, **files):
-        with open(self.path("secret"), "w", encoding="ascii") as file:
-            file.write(secret + "\n")
+        write_file(self.path("secret"), secret + "\n")
         super().write(f'[auth]\ntoken_file = "{self.path("secret")}"\nmax_failures_address = 0\n'
                       + config, **files)
 

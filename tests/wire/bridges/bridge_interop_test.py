@@ -81,7 +81,7 @@ def test_a_message_that_is_refused_by_closing_is_set_aside():
                 deliver(own, topic, "x", 1)
             until(lambda: "last" in far.published, "the message behind it", 3 * PATIENCE)
             near.wait_for_log('the message on "two words" is set aside: the other broker has')
-            until(lambda: sum(near.metric("skald_bridge_set_aside_total")) == 1, "the metric")
+            until(lambda: sum(near.samples("skald_bridge_set_aside_total")) == 1, "the metric")
 
 
 @slow
@@ -94,7 +94,7 @@ def test_a_message_without_progress_is_reported():
             deliver(client(near.port), "full", "x", 1)
             until(lambda: near.logged('stuck: the message on "full".*quota_exceeded'), "the log",
                   30 + PATIENCE)
-            until(lambda: near.metric("skald_bridge_stuck") == [1, 0], "the metric")
+            until(lambda: near.samples("skald_bridge_stuck") == [1, 0], "the metric")
             check('far: stuck: the message on "full"' in troubles(f"{place}/near"), "the status")
 
 

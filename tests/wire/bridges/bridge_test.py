@@ -62,8 +62,8 @@ def test_both_ways_with_mosquitto():
                 near.wait_for_log(f"with MQTT {protocol}")
                 passes_both_ways(near, far.port, version)
                 equal(near.state(), b"1", "the state topic")
-                until(lambda: near.metric("skald_bridge_up") == [1], "the metric")
-                until(lambda: sum(near.metric("skald_bridge_messages_total")) >= 6, "the counter")
+                until(lambda: near.samples("skald_bridge_up") == [1], "the metric")
+                until(lambda: sum(near.samples("skald_bridge_messages_total")) >= 6, "the counter")
 
 
 @OWN
@@ -190,7 +190,7 @@ def test_over_websocket():
 @OWN
 def test_a_reload_starts_and_ends_bridges():
     with folder() as place, Mosquitto(place) as far, Near(place, far.port, topics=None) as near:
-        equal(near.metric("skald_bridge_up{"), [])
+        equal(near.samples("skald_bridge_up{"), [])
         near.configure(["a/# out 1"])
         near.process.send_signal(signal.SIGHUP)
         near.wait_until_up()
@@ -207,7 +207,7 @@ def test_a_reload_starts_and_ends_bridges():
         until(has_no_subscriber, "the subscription of the removed line has ended")
         near.configure(None)
         near.process.send_signal(signal.SIGHUP)
-        until(lambda: near.metric("skald_bridge_up{") == [], "the bridge is gone")
+        until(lambda: near.samples("skald_bridge_up{") == [], "the bridge is gone")
         until(lambda: near.state() == b"0", "the state topic")
 
 

@@ -52,10 +52,6 @@ class Near(Node, Endpoint):
     def wait_until_up(self, times=1):
         until(lambda: len(self.logged("Bridge far: connected to")) >= times, "the bridge is up")
 
-    def metric(self, name):
-        lines = self.metrics_page().splitlines()
-        return [float(line.split()[-1]) for line in lines if line.startswith(name)]
-
 
 def client(port, version=5, name="", clean=True, **options):
     """Of either broker, once it listens."""

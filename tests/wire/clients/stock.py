@@ -8,7 +8,7 @@ import subprocess
 import threading
 
 from tests.wire.harness import Skip, have, import_from
-from tools.testbed import PATIENCE, ROOT, check, equal, until
+from tools.testbed import PATIENCE, ROOT, check, equal, read_file, until
 
 if not importlib.util.find_spec("paho"):  # another Python than that of apt runs this
     import_from("/usr/lib/python3/dist-packages", "paho")
@@ -131,8 +131,7 @@ def built_versions():
             ("go/go.mod", r"(paho[.]mqtt[.]golang) v(\S+)"),
             ("rust/Cargo.lock", r'name = "(rumqttc)"\nversion = "(.+)"'),
             ("java/pom.xml", r"<artifactId>(.+client)</artifactId>\s+<version>(.+)<")):
-        with open(os.path.join(folder, file), encoding="utf-8") as text:
-            yield from re.findall(pattern, text.read())
+        yield from re.findall(pattern, read_file(os.path.join(folder, file)))
 
 
 def versions():

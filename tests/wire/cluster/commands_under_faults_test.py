@@ -8,7 +8,7 @@ from concurrent import futures
 
 from tests.wire.cluster.helpers import goes_on, id_of, inbox_ranges, recover, wait_for_inbox_voters
 from tests.wire.harness import OWN, Skip, main, memory, slow
-from tools.testbed import READY, Cluster, ask, check, ctl, elapse, run, until
+from tools.testbed import READY, Cluster, ask, check, ctl, elapse, read_file, run, until, write_file
 
 
 @slow
@@ -166,8 +166,7 @@ def says(cluster, index, text):
 
 def members(cluster, index=0):
     try:
-        with open(os.path.join(cluster.data(index), "MEMBERS"), encoding="ascii") as file:
-            return file.read()
+        return read_file(os.path.join(cluster.data(index), "MEMBERS"))
     except FileNotFoundError:
         return ""
 
@@ -199,8 +198,7 @@ def test_a_library_that_fails_is_shown_as_off():
     if library is None:
         raise Skip("BAD_BALANCER_LIBRARY does not name it")
     with Cluster(start=False) as cluster:
-        with open(cluster.config(0), "a", encoding="ascii") as file:
-            file.write(f'balancer_libraries = ["{library}"]\n')
+        write_file(cluster.config(0), f'balancer_libraries = ["{library}"]\n', "a")
         cluster.start_all()
         name = "inbox." + library
         until(lambda: name + " is switched off" in ctl(cluster.data(0), "status"), "it is off")
@@ -213,8 +211,7 @@ def test_a_library_that_fails_is_shown_as_off():
 @OWN
 def test_a_check_of_the_file_warns_of_a_library_that_is_missing():
     with Cluster(start=False) as cluster:
-        with open(cluster.config(0), "a", encoding="ascii") as file:
-            file.write('balancer_libraries = ["missing.so"]\n')
+        write_file(cluster.config(0), 'balancer_libraries = ["missing.so"]\n', "a")
         code, _, error = run("node", "--check", "--config", cluster.config(0))
         check(code == 0 and "warning" in error and "missing.so" in error, f"{code}: {error}")
 

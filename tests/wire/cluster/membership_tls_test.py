@@ -11,7 +11,7 @@ import time
 
 from tests.docs.page import blocks
 from tests.wire.harness import OWN, folder, main, memory, slow
-from tools.testbed import Cluster, check, equal, run, until
+from tools.testbed import Cluster, check, equal, run, until, write_file
 from tools.testbed.packets import publish
 
 DAY = 86400
@@ -175,8 +175,7 @@ def test_the_authority_changes_in_three_reloads():
         skald(cluster.place, "skald cert --dir new --env Prod node1 node2")
         new = pathlib.Path(cluster.place, "new")
         for name in ("authority.pem", "revoked.pem"):
-            with open(cluster.files / name, "a", encoding="ascii") as both:
-                both.write((new / name).read_text("ascii"))
+            write_file(cluster.files / name, (new / name).read_text("ascii"), "a")
         cluster.reload(0, 1)
         for step in ("node*", "*.pem"):
             check(not losses(cluster.nodes[0], "node2"), "the connection stays so far")

@@ -4,6 +4,7 @@ import socket
 import threading
 import time
 
+from tests.wire import messages
 from tests.wire.messages import take_one
 from tools.testbed import READY, WireError, ask, check, elapse, equal, output, run, until
 from tools.testbed.network import Network
@@ -19,11 +20,7 @@ def numbered(count, size):
 
 
 def store(client, topic, payloads):
-    """Publishes at QoS 1, with 100 in flight."""
-    for first in range(0, len(payloads), 100):
-        some = payloads[first:first + 100]
-        client.send(*(publish(topic, one, 1, at) for at, one in enumerate(some, 1)))
-        equal([client.next(READY).reason for _ in some], [0] * len(some), "the acks")
+    messages.store(client, topic, payloads, patience=READY)
 
 
 def is_served(client):

@@ -13,7 +13,7 @@ from tests.wire.clients.stock import Subscriber
 from tests.wire.harness import OWN, Skip, folder, have, main, slow
 from tests.wire.listeners.transports import (TLS, WS, WSS, Listening, TlsClient, WebClient, frame,
                                              serves, tls_listener)
-from tools.testbed import Client, WireError, check, equal, until
+from tools.testbed import Client, WireError, check, equal, until, write_file
 from tools.testbed.packets import connect, disconnect, puback, publish
 
 
@@ -80,8 +80,7 @@ def test_client_certificates():
             authority, f'client_certificate = "required"\nclient_ca_file = "{authority.file}"\n'
             f'revoked_file = "{authority.revoke(gone[0])}"\nuser_from = "common_name"\n')
         acl = os.path.join(place, "acl")
-        with open(acl, "w", encoding="ascii") as file:
-            file.write("user dev\ntopic write allowed\n")
+        write_file(acl, "user dev\ntopic write allowed\n")
         with Listening(listener, rest=f'[auth]\nacl_file = "{acl}"\n') as broker:
             client = TlsClient(broker.ports[TLS], authority, own=authority.sign("dev"))
             equal(client.login("any", user_name="ignored", password="wrong"), 0, "CONNACK")
@@ -186,8 +185,7 @@ def test_certificates_are_read_anew():
             broker.process.send_signal(signal.SIGHUP)
             until(lambda: serial()[0] != first, "a new certificate")
             second, _ = serial()
-            with open(os.path.join(place, "served.pem"), "w", encoding="ascii") as file:
-                file.write("damaged")
+            write_file(os.path.join(place, "served.pem"), "damaged")
             broker.process.send_signal(signal.SIGHUP)
             broker.wait_for_log("old configuration is kept: .*served.pem: holds no certificate")
             equal(serial()[0], second, "the certificate after a reload that failed")

@@ -6,7 +6,7 @@ import socket
 
 from tests.wire.harness import OWN, folder, have, main
 from tests.wire.listeners.transports import Listening, WebClient, serves
-from tools.testbed import ROOT, Client, Server, check, equal, free_ports
+from tools.testbed import ROOT, Client, Server, check, equal, free_ports, read_file
 from tools.testbed.packets import connect
 
 OPEN_TO_ALL = "[mqtt]\nallow_anonymous = true\n"
@@ -15,8 +15,7 @@ PAGE = os.path.join(ROOT, "docs/guides/proxies.md")
 
 def example(first_line, **ports):
     """The code block of the page that begins so, with its ports replaced: `{"1883": 40001}`."""
-    with open(PAGE, encoding="utf-8") as page:
-        found = re.search(rf"```\w+\n({re.escape(first_line)}.*?)```", page.read(), re.S)
+    found = re.search(rf"```\w+\n({re.escape(first_line)}.*?)```", read_file(PAGE), re.S)
     check(found, f"{PAGE} has no block that begins with {first_line!r}")
     text = found.group(1)
     for old, new in ports.items():

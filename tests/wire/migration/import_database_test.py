@@ -14,7 +14,8 @@ import time
 from tests.wire import harness
 from tests.wire.harness import OWN, folder, main, memory
 from tests.wire.migration.old_site import USERS, Mosquitto, Moved, Site, listening
-from tools.testbed import PATIENCE, ROOT, Client, Node, WireError, ask, check, equal, skald, until
+from tools.testbed import (PATIENCE, ROOT, Client, Node, WireError, ask, check, equal, read_file,
+                           skald, until)
 from tools.testbed.packets import (PINGREQ, connect, disconnect, prop, puback, pubcomp, publish,
                                    pubrec, pubrel, suback, subscribe, user)
 
@@ -374,8 +375,7 @@ class Watch(threading.Thread):
 def moving_day(site):
     """The commands of docs/guides/mosquitto.md, with the paths of this site."""
     page = os.path.join(ROOT, "docs/guides/mosquitto.md")
-    with open(page, encoding="utf-8") as file:
-        commands = file.read().split("```")[1].splitlines()[1:]
+    commands = read_file(page).split("```")[1].splitlines()[1:]
     paths = {"/etc/mosquitto/mosquitto.conf": f"{site.path('mosquitto.conf')} --data "
                                               f"{site.path('skald')}",
              "/etc/skald": site.place, "/var/lib/mosquitto": site.place, "/var/lib/skald":

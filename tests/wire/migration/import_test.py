@@ -8,7 +8,7 @@ from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, Skip, folder, have, main, memory
 from tests.wire.listeners.transports import WebClient
 from tests.wire.migration.old_site import USERS, Mosquitto, Moved, Site, listening, run
-from tools.testbed import PATIENCE, Node, check, equal, until
+from tools.testbed import PATIENCE, Node, check, equal, read_file, until
 from tools.testbed.packets import connect, publish, suback, subscribe
 
 
@@ -85,8 +85,7 @@ def make_chain(site):
     shutil.copy(site.path("between.pem"), os.path.join(live, "chain.pem"))
     with open(os.path.join(live, "fullchain.pem"), "w", encoding="ascii") as full:
         for part in (certificate, site.path("between.pem")):
-            with open(part, encoding="ascii") as file:
-                full.write(file.read())
+            full.write(read_file(part))
 
 
 @OWN
@@ -291,8 +290,7 @@ def test_check_knows_the_user_of_the_service():
         os.chmod(place, 0o711)
         site.take("home.conf")
         equal(site.convert()[0], 0)
-        with open("/etc/passwd", encoding="utf-8") as file:
-            site.write("users", file.read() + "skald:x:64321:64321::/:/bin/false\n")
+        site.write("users", read_file("/etc/passwd") + "skald:x:64321:64321::/:/bin/false\n")
         inside = f"mount --bind {site.path('users')} /etc/passwd && exec env -i \"$@\""
         outside = ("unshare", "-m", "sh", "-c", inside, "sh")
         if run(*outside, "true").returncode != 0:
@@ -315,8 +313,7 @@ def test_a_file_that_is_there_stays():
         site.write("skald.toml", "# mine\n")
         os.chmod(site.path("skald.toml"), 0o640)
         equal(site.convert()[0], 0)
-        with open(site.path("skald.toml.old"), encoding="utf-8") as file:
-            equal(file.read(), "# mine\n")
+        equal(read_file(site.path("skald.toml.old")), "# mine\n")
         equal(os.stat(site.path("skald.toml")).st_mode & 0o777, 0o640, "its mode")
         code, error = site.convert()
         equal(code, 1)

@@ -5,7 +5,8 @@ import subprocess
 import time
 
 from tests.wire.harness import have
-from tools.testbed import PATIENCE, Node, Server, check, equal, free_ports, skald
+from tools.testbed import (PATIENCE, Node, Server, check, equal, free_ports, read_file, skald,
+                           write_file)
 
 CONFIGURATIONS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "mosquitto")
 USERS = {"alice": "sesame", "sensor7": "geheim"}
@@ -39,12 +40,10 @@ class Site:
         return os.path.join(self.place, name)
 
     def write(self, name, text):
-        with open(self.path(name), "w", encoding="utf-8") as file:
-            file.write(text)
+        write_file(self.path(name), text)
 
     def take(self, name, to="mosquitto.conf"):
-        with open(os.path.join(CONFIGURATIONS, name), encoding="utf-8") as file:
-            text = file.read().replace("%PLACE%", self.place)
+        text = read_file(os.path.join(CONFIGURATIONS, name)).replace("%PLACE%", self.place)
         for i, port in enumerate(self.ports):
             text = text.replace(f"%PORT{i + 1}%", str(port))
         self.write(to, text)

@@ -4,7 +4,7 @@ import ssl
 import subprocess
 
 from tests.wire.harness import OWN, folder, have, main
-from tools.testbed import check, equal, run
+from tools.testbed import check, equal, read_file, run
 
 
 def cert(place, *arguments):
@@ -12,8 +12,7 @@ def cert(place, *arguments):
 
 
 def read(*path):
-    with open(os.path.join(*path), encoding="utf-8") as file:
-        return file.read()
+    return read_file(os.path.join(*path))
 
 
 def talk(place, server_name, client_name):

@@ -8,7 +8,7 @@ import time
 
 from tests.wire.harness import MB, OWN, Bystander, folder, main, slack, slow
 from tests.wire.nodes import run_config
-from tools.testbed import Node, check, equal, run, until
+from tools.testbed import Node, check, equal, read_file, run, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, connect, prop, puback, publish, suback,
                                    subscribe, unhex)
 
@@ -156,8 +156,7 @@ def test_log_file_is_reopened_by_sighup():
         path = os.path.join(place, "skald.log")
 
         def lines(file):
-            with open(file, encoding="utf-8") as text:
-                return text.read()
+            return read_file(file)
         process = Node(env={"log.file": path}, wait=False).process
         try:
             until(lambda: os.path.exists(path) and "listens on" in lines(path), "the start")

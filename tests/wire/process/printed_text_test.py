@@ -4,7 +4,7 @@ import signal
 
 from tests.wire.harness import OWN, folder, main, slow
 from tests.wire.nodes import run_config
-from tools.testbed import Node, ask, check, ctl, equal, run, until
+from tools.testbed import Node, ask, check, ctl, equal, run, until, write_file
 from tools.testbed.packets import publish, subscribe
 
 # Next line (C1), delete, and a mark for the direction of text.
@@ -40,11 +40,9 @@ def test_the_printed_configuration_has_no_secret():
 def test_a_reload_logs_no_secret():
     with folder() as place:
         path = os.path.join(place, "node.toml")
-        with open(path, "w", encoding="utf-8") as file:
-            file.write(SECRETS)
+        write_file(path, SECRETS)
         with Node(arguments=("--config", path, "--port", "0")) as broker:
-            with open(path, "w", encoding="utf-8") as file:
-                file.write(SECRETS.replace("http_url", "http_uri"))
+            write_file(path, SECRETS.replace("http_url", "http_uri"))
             broker.process.send_signal(signal.SIGHUP)
             broker.wait_for_log("unknown key http_uri")
             equal([line for line in broker.log if "hunter2" in line], [])

@@ -11,7 +11,7 @@ import time
 from tests.wire.admin.monitored import Seen, hashed, of, two_tenants, user, values_of
 from tests.wire.harness import OWN, Skip, folder, main, slow
 from tests.wire.nodes import run_config
-from tools.testbed import Configured, Node, check, equal, run, until
+from tools.testbed import Configured, Node, check, equal, read_file, run, until
 from tools.testbed.packets import connect, publish, suback, subscribe
 
 
@@ -38,8 +38,7 @@ def test_closed_standard_streams_get_no_data():
             def listens():
                 if not os.path.exists(log):
                     return False
-                with open(log, encoding="utf-8") as text:
-                    return "listens on" in text.read()
+                return "listens on" in read_file(log)
             until(listens, "the start")
             equal([os.readlink(f"/proc/{process.pid}/fd/{fd}") for fd in range(3)],
                   ["/dev/null"] * 3)
@@ -170,8 +169,7 @@ def test_signals_of_other_brokers():
         path = os.path.join(place, "skald.log")
 
         def lines(file):
-            with open(file, encoding="utf-8") as text:
-                return text.read()
+            return read_file(file)
         process = Node(env={"log.file": path}, wait=False).process
         try:
             until(lambda: os.path.exists(path) and "listens on" in lines(path), "the start")

@@ -13,7 +13,7 @@ from tests.wire.clocks import DAY, WallClock
 from tests.wire.harness import brokers, folder, main, on_one_and_three, preloaded, slow
 from tests.wire.messages import gets
 from tests.wire.sessions.backlog import Site
-from tools.testbed import check, ctl, equal, run, until
+from tools.testbed import check, ctl, equal, run, until, write_file
 from tools.testbed.packets import prop, puback, publish
 
 TENANT = '[tenant.default]\npresence = "events"\npublisher_properties = true\n'
@@ -166,8 +166,7 @@ def test_a_directory_remembers_the_clock_and_notices_damage_to_that():
         site.start_all()
         has_things(site)
         site.stop()
-        with open(site.data(0) + "/CLOCK", "a", encoding="ascii") as file:
-            file.write("0")
+        write_file(site.data(0) + "/CLOCK", "0", "a")
         code, out, error = run("node", "--config", site.config(0))
         check(code == 1 and "CLOCK: damaged" in out + error, out + error)
 

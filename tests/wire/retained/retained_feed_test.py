@@ -8,7 +8,7 @@ from tests.wire.harness import OWN, brokers, main, memory, sanitized, slow
 from tests.wire.messages import silent
 from tests.wire.retained.helpers import retain, retain_many, retained_now
 from tests.wire.tenants.helpers import Lasting
-from tools.testbed import Node, check, elapse, equal, until
+from tools.testbed import Node, check, elapse, equal, read_file, until
 from tools.testbed.packets import (PINGREQ, connect, prop, puback, publish, suback, subscribe,
                                    unsuback, unsubscribe)
 
@@ -32,8 +32,7 @@ def take_all(client):
 
 
 def cpu_ticks(broker):
-    with open(f"/proc/{broker.pid}/stat", encoding="ascii") as file:
-        fields = file.read().rsplit(")", 1)[1].split()
+    fields = read_file(f"/proc/{broker.pid}/stat").rsplit(")", 1)[1].split()
     return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
 

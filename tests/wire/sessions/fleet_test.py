@@ -4,7 +4,7 @@ import sys
 
 from tests.bench.inboxes import used_mb
 from tests.wire.harness import OWN, folder, main, memory, slow
-from tools.testbed import Client, Node, check, ctl, equal, fleet
+from tools.testbed import Client, Node, check, ctl, equal, fleet, write_file
 from tools.testbed.packets import connect, disconnect, puback, publish
 
 SESSIONS = 10_100  # above dispatch::FleetOptions::above
@@ -43,8 +43,7 @@ def test_a_payload_is_stored_rarely_and_survives():
 @memory(400)
 def test_the_limit_of_a_tenant_holds_over_all_slices():
     with folder() as place:
-        with open(place + "/skald.toml", "w", encoding="ascii") as file:
-            file.write("[tenant.default]\nMaxPersistentFanout = 2500\n")
+        write_file(place + "/skald.toml", "[tenant.default]\nMaxPersistentFanout = 2500\n")
         with Node(arguments=("--port", "0", "--config", place + "/skald.toml")) as node:
             fleet.enrol([node.port], range(SESSIONS))
             node.client().exchange(publish(fleet.TOPIC, "news", 1, 1), puback(1))

@@ -3,20 +3,14 @@ import sys
 
 from tests.wire.admin.monitored import Seen
 from tests.wire.harness import OWN, folder, main, memory, slow
-from tests.wire.messages import quiet
+from tests.wire.messages import quiet, store
 from tests.wire.sessions.helpers import leaves, stays
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import puback, publish, suback, subscribe
 
 
 def publish_all(client, topic, payload, count, window=1000):
-    """At QoS 1; all of them are acknowledged."""
-    for start in range(0, count, window):
-        numbers = range(start, min(start + window, count))
-        client.send(*(publish(topic, payload + str(n).encode(), 1, n - start + 1)
-                      for n in numbers))
-        for _ in numbers:
-            equal(client.next().reason, 0, "PUBACK")
+    store(client, topic, [payload + str(n).encode() for n in range(count)], window=window)
 
 
 def taken(client, count):

@@ -9,7 +9,7 @@ from tests.wire.cluster.helpers import cluster_id, with_defaults
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.messages import acked, finish, take
 from tests.wire.sessions.helpers import EXPIRY, session
-from tools.testbed import READY, Node, WireError, check, ctl, equal, run, until
+from tools.testbed import READY, Node, WireError, check, ctl, equal, run, until, write_file
 from tools.testbed.node import NodeConfig
 from tools.testbed.packets import prop, puback, subscribe
 
@@ -116,8 +116,7 @@ def test_a_loaded_cluster_becomes_a_new_one():
 def test_a_node_alone():
     with folder() as place:
         data, copy, file = (os.path.join(place, name) for name in ("data", "copy", "backup"))
-        with open(file, "w", encoding="ascii") as older:
-            older.write("an older one")
+        write_file(file, "an older one")
         with Node(arguments=("--port", "0", "--data", data)) as broker:
             session(broker, "away", "a").close()
             acked(broker.client(), "a", "x" * 3_000_000, retain=True)

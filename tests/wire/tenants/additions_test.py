@@ -14,7 +14,7 @@ COPIES = "$sparkplug/certificates/"
 @OWN
 def test_the_publisher_is_named_and_cannot_be_forged():
     with node1('[mqtt]\nallow_anonymous = true\n[tenant.default]\npublisher_properties = true\n'
-              f'[[user]]\nname = "ann"\npassword = "{hashed()}"\n') as broker:
+               f'[[user]]\nname = "ann"\npassword = "{hashed()}"\n') as broker:
         def expect(*wanted):
             got = reader.next()
             pairs = [(name.decode(), value.decode()) for name, value in got.properties[0x26]]
