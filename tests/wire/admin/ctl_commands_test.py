@@ -125,8 +125,7 @@ def test_retained_messages_are_shown_and_cleared():
     with node() as (broker, data):
         client = broker.client()
         for number in range(4):
-            client.send(publish(f"r/{number}", f"v{number}", 1, number + 1, retain=True))
-            client.next()
+            client.ask(publish(f"r/{number}", f"v{number}", 1, number + 1, retain=True))
         found = ask(data, "retained", "r/#", "--limit", "3")
         equal([(one["topic"], one["payload"]) for one in found["messages"]],
               [("r/0", "v0"), ("r/1", "v1"), ("r/2", "v2")], "the first three")
@@ -215,8 +214,7 @@ def test_a_wait_counts_from_its_start_and_not_from_the_last_packet():
     with node({"mqtt.max_queued_messages": 10,
                "mqtt.slow_receiver_timeout_ms": 60000}) as (broker, data):
         reader, writer = broker.client("reader", properties=prop(0x21, 1)), broker.client("writer")
-        reader.send(subscribe(1, ("a", 1)))
-        reader.next()
+        reader.ask(subscribe(1, ("a", 1)))
         began = time.monotonic()
         writer.send(*(publish("a", "x", 1, number) for number in range(1, 10)))
 
@@ -237,8 +235,7 @@ def test_waits_names_the_kind_of_receiver_that_pauses_a_publisher():
         with node({"mqtt.slow_receiver_timeout_ms": 60000,
                    "mqtt.max_queued_messages": 10}) as (broker, data):
             reader = broker.client("reader", properties=prop(0x21, 1) + prop(0x11, expiry_s))
-            reader.send(subscribe(1, ("a", 1)))
-            reader.next()
+            reader.ask(subscribe(1, ("a", 1)))
             writer = broker.client("writer")
             writer.send(*(publish("a", "x", 1, number) for number in range(1, 500)))
             until(lambda: [one["reason"] for one in ask(data, "waits")["waits"]] == [reason],
@@ -267,8 +264,7 @@ def test_a_changed_queue_limit_holds_for_a_connected_session():
         set_size(broker, data, 2)
         reader = broker.client("reader", clean=False, properties=KEPT)
         set_size(broker, data, 5)
-        reader.send(subscribe(1, ("a", 1)))
-        reader.next()
+        reader.ask(subscribe(1, ("a", 1)))
         for number in range(7):
             ctl(data, "publish", "a", "x", fails=number >= 5)
         equal(len(ask(data, "queue", "reader")["messages"]), 5, "messages in the queue")

@@ -11,8 +11,7 @@ def ids(answer):
 def away(broker, name, topic):
     """A persistent session with a subscription, whose client is not connected."""
     client = broker.client(name, clean=False, properties=KEPT)
-    client.send(subscribe(1, (topic, 1)))
-    client.next()
+    client.ask(subscribe(1, (topic, 1)))
     client.close()
 
 

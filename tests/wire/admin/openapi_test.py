@@ -91,8 +91,7 @@ def ask(api, node):
     """Each question, about a client that is connected and one that is away."""
     subscriber = node.subscriber(("home/#", 1), name="reader")
     away = node.client("pager", clean=False, properties=KEPT)
-    away.send(subscribe(1, ("home/#", 1)))
-    away.next()
+    away.ask(subscribe(1, ("home/#", 1)))
     away.close()
     until(lambda: not api.call("client", id="pager").client[0].connected, "it is away", READY)
     publisher = node.client("publisher")

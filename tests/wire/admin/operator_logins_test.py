@@ -45,8 +45,7 @@ def test_the_role_send_stays_within_its_topics():
         door = device(broker)
         own = {"client": "door", "id": "own", "topic": "cmd/app/x", "payload": "open"}
         equal(broker.call("POST", "send", secret, **own, response_topic="cmd/app/r")[0], 200)
-        door.send(puback(door.next().packet_id), publish("cmd/app/r", "done"))
-        door.next()
+        door.ask(puback(door.next().packet_id), publish("cmd/app/r", "done"))
         equal(broker.call("GET", "receipt", secret, client="door", id="own", wait_s=10)[1]
               ["receipts"][0]["payload"], "done")
         go_away(data, door)

@@ -18,11 +18,12 @@ from tests.wire.admin.api_site import Site
 from tests.wire.certificates import Authority
 from tests.wire.clocks import wrong_clock
 from tests.wire.harness import folder
+from tests.wire.messages import leave
 from tools.testbed import (Client, Cluster, Node, WireError, check, ctl, elapse, equal, free_ports,
                            manage, run, until)
 from tools.testbed.damage import flip, largest, zero_end
 from tools.testbed.links import Links
-from tools.testbed.packets import connect, disconnect, prop, puback, publish, subscribe
+from tools.testbed.packets import connect, prop, puback, publish, subscribe
 
 LASTING = prop(0x11, 3600)
 
@@ -363,8 +364,7 @@ def scene_of_lost_messages():
         worker.send(puback(worker.next().packet_id, 0x80))
         absent = node.client("absent", properties=LASTING)
         absent.ask(subscribe(1, ("news", 1)))
-        absent.send(disconnect())
-        absent.expect_end()
+        leave(absent)
         node.subscriber("news")  # without another receiver, the publisher would be refused
         equal(send(writer, "news", count=10), [0] * 10, "all are acknowledged")
         node.client("tiny", properties=prop(0x27, 200)).ask(subscribe(1, "large"))

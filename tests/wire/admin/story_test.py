@@ -5,8 +5,9 @@ import time
 from tests.wire.admin.api_site import Site
 from tests.wire.admin.served import refuse, with_client_certificates
 from tests.wire.harness import OWN, folder, main, slow
+from tests.wire.messages import leave
 from tools.testbed import check, elapse, equal, until
-from tools.testbed.packets import disconnect, prop, publish
+from tools.testbed.packets import prop, publish
 
 
 def wait_for_events(site, count, **name):
@@ -32,8 +33,7 @@ def test_a_clean_session_has_a_story_from_all_nodes():
         wait_for_events(site, 2, **name)
         second = site.nodes[1].client("meter-17", **login)
         wait_for_events(site, 3, **name)
-        second.send(disconnect())
-        second.expect_end()
+        leave(second)
         wait_for_events(site, 4, **name)
         for _ in range(3):
             refuse(site.nodes[2], "meter-17", "shop/bob")

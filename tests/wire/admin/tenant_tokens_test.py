@@ -5,8 +5,9 @@ import re
 from tests.wire.admin.api_site import Site
 from tests.wire.admin.served import Stream, make_token, operations
 from tests.wire.harness import OWN, main, slow
+from tests.wire.messages import leave
 from tools.testbed import check, equal, skald, until
-from tools.testbed.packets import disconnect, prop, puback, publish, suback, subscribe
+from tools.testbed.packets import prop, puback, publish, suback, subscribe
 
 PRIVATE = "private"  # marks the names and payloads of the other tenants
 # The operations that a tenant's token may use, with parameters that succeed in this order. All
@@ -59,8 +60,7 @@ def populate(site, tenant, mark):
     for name in ("away", mark):
         away = site.node.client(name, properties=prop(0x11, 3600), **login)
         away.exchange(subscribe(1, ("news/#", 1), (mark, 1)), suback(1, 1, 1))
-        away.send(disconnect())
-        away.expect_end()
+        leave(away)
     here = site.node.client("here", **login)
     here.exchange(publish("news/a", mark.encode(), 1, 1, retain=True), puback(1))
     here.exchange(subscribe(1, f"$queue/no-{mark}"), suback(1, 0x8F))

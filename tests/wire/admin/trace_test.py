@@ -168,8 +168,7 @@ def test_too_large():
 def test_dropped_as_slow():
     with node(slow_receiver_timeout_ms=100) as (broker, data):
         stuck = broker.socket(5, receive_buffer=4096)
-        stuck.send(connect("stuck"), subscribe(1, "video"))
-        stuck.next()
+        stuck.ask(connect("stuck"), subscribe(1, "video"))
         stuck.next()
         writer = broker.client("writer")
         with traced(data, "client", "stuck") as trace:

@@ -2,16 +2,16 @@
 from tests.wire.admin.api_site import Site
 from tests.wire.admin.served import Served
 from tests.wire.harness import OWN, main, memory, slow
+from tests.wire.messages import leave
 from tools.testbed import check, equal
-from tools.testbed.packets import disconnect, publish
+from tools.testbed.packets import publish
 
 
 def send(node, name, *messages):
     client = node.client(name)
     for topic, size in messages:
         equal(client.ask(publish(topic, b"x" * size, 1, 1)).type, 4)
-    client.send(disconnect())
-    client.expect_end()
+    leave(client)
 
 
 def names(rows):

@@ -7,8 +7,9 @@ from concurrent.futures import ThreadPoolExecutor
 from tests.wire.admin.api_site import Site
 from tests.wire.auth.guarded import user
 from tests.wire.harness import brokers, main, memory, on_one_and_three, slow
+from tests.wire.messages import leave
 from tools.testbed import ask, check, equal, until
-from tools.testbed.packets import SESSION_EXPIRY, disconnect, prop, publish, suback, subscribe
+from tools.testbed.packets import SESSION_EXPIRY, prop, publish, suback, subscribe
 
 BUDGET = 4 << 20
 
@@ -28,8 +29,7 @@ class Unequal(Site):
     def abandon(self, tenant, name):
         one = self.login(tenant, name, properties=prop(SESSION_EXPIRY, 3600))
         one.exchange(subscribe(1, (name, 1)), suback(1, 1))
-        one.send(disconnect())
-        one.expect_end()
+        leave(one)
         one.close()
 
     def share(self, tenant, budget="stored_memory"):

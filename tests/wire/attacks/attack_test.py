@@ -685,8 +685,7 @@ def test_46_nothing_private_in_log_and_reasons(broker):
     """Passwords and payloads are in no log line; a refusal names no other client."""
     broker.client("private", 5, user_name="someone", password="pass-canary")
     client = broker.client("leaky", 5)
-    client.send(publish("t", "payload-canary"), publish("a/#", "payload-canary"))
-    last = client.next()
+    last = client.ask(publish("t", "payload-canary"), publish("a/#", "payload-canary"))
     equal(last.type, 14)
     reason = last.properties.get(0x1F, b"")
     check(b"canary" not in reason and b"private" not in reason, f"{reason}")

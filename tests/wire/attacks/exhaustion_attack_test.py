@@ -7,10 +7,10 @@ import threading
 import time
 
 from tests.wire.harness import MB, OWN, Bystander, brokers, main, memory, slack, slow, time_factor
+from tests.wire.messages import leave
 from tools.testbed import Node, check, elapse, equal, until
-from tools.testbed.packets import (PINGREQ, PINGRESP, block, connect, disconnect, frame, prop,
-                                   puback, publish, pubrec, suback, subscribe, unhex, unsubscribe,
-                                   user)
+from tools.testbed.packets import (PINGREQ, PINGRESP, block, connect, frame, prop, puback, publish,
+                                   pubrec, suback, subscribe, unhex, unsubscribe, user)
 
 BOTH = brokers(1, 4)
 
@@ -29,8 +29,7 @@ def test_02_connects_with_all_that_fits():
             client = broker.client(f"{i}".ljust(65535, "x"), 5, user_name=long,
                                    will=("w/" + long[:65533], long[:60000], 0, False,
                                          b""))
-            client.send(disconnect())
-            client.expect_end()
+            leave(client)
         bystander.well()
         until(lambda: broker.memory() - before < slack(16 * MB), "memory is given back")
         client = broker.socket()

@@ -17,6 +17,7 @@ from tests.wire.auth.tokens import SECRET, token
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, folder, main
 from tests.wire.listeners.transports import TLS, TlsClient, tls_listener
+from tests.wire.messages import leave
 from tools.testbed import check, equal, until, write_file
 from tools.testbed.packets import (NOT_AUTHORIZED, PINGREQ, connect, disconnect, prop, puback,
                                    publish, subscribe)
@@ -202,8 +203,7 @@ def retained_cell(cell):
 def queued_cell(cell):
     bob = cell.bob(**PERSISTENT)
     cell.subscribes(bob, cell.filter)
-    bob.send(disconnect())
-    bob.expect_end()
+    leave(bob)
     cell.publishes(cell.topic)
     yield
     cell.publishes(cell.topic, cell.mark)

@@ -2,9 +2,9 @@
 from tests.wire.auth.guarded import Guarded, sends, user
 from tests.wire.auth.scram import AGAIN, CONTINUE, METHOD, Exchange, auth, entry
 from tests.wire.harness import OWN, main
-from tests.wire.messages import quiet
+from tests.wire.messages import leave, quiet
 from tools.testbed import check, equal
-from tools.testbed.packets import BAD_PASSWORD, NOT_AUTHORIZED, connect, disconnect, prop, publish
+from tools.testbed.packets import BAD_PASSWORD, NOT_AUTHORIZED, connect, prop, publish
 
 BAD_METHOD, PROTOCOL_ERROR = 0x8C, 0x82
 
@@ -13,8 +13,7 @@ def begin(broker, exchange, client="c", **options):
     """The socket and the server's challenge."""
     one = broker.socket()
     properties = prop(0x15, METHOD) + prop(0x16, exchange.first())
-    one.send(connect(client, properties=properties, **options))
-    packet = one.next()
+    packet = one.ask(connect(client, properties=properties, **options))
     equal((packet.type, packet.reason), (15, CONTINUE), "AUTH")
     equal(packet.properties[0x15], METHOD.encode(), "the method")
     return one, packet.properties[0x16]
@@ -114,8 +113,7 @@ def test_packets_out_of_place():
             one.send(connect("c", properties=prop(0x15, method) + prop(0x16, data)))
             one.expect_end(BAD_METHOD if method == "PLAIN" else NOT_AUTHORIZED)
         one, _ = begin(broker, exchange)
-        one.send(disconnect())
-        one.expect_end()
+        leave(one)
         one, _ = begin(broker, exchange)
         one.send(b"\xf0\xff\xff\x7f")  # an AUTH of 2 MB, from a client that is not known yet
         one.expect_end(0x95)

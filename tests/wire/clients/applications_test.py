@@ -12,10 +12,11 @@ import threading
 from tests.wire.bridges.ends import Mosquitto
 from tests.wire.clients.stock import BUILT, installed
 from tests.wire.harness import OWN, folder, have, main, memory, on_one_and_three, slow
+from tests.wire.messages import leave
 from tests.wire.retained.helpers import expect_whole_feed
 from tools.testbed import (LONG, PATIENCE, Client, Cluster, Server, WireError, equal, free_ports,
                            until)
-from tools.testbed.packets import connect, disconnect, puback, publish, suback, subscribe
+from tools.testbed.packets import connect, puback, publish, suback, subscribe
 
 SOURCES = os.path.join(os.path.dirname(os.path.abspath(__file__)), "applications")
 
@@ -86,8 +87,7 @@ def homie_devices_end_as_ready(broker):
         controller.exchange(subscribe(1, (STATES, 1), version=4), suback(1, 1, version=4))
         with Server([python, os.path.join(SOURCES, "homie_devices.py"), str(ports[0]), *DEVICES]):
             read_states(controller, lambda states: states[-1] == "ready")
-            controller.send(disconnect(4))
-            controller.expect_end()
+            leave(controller)
             restart()
             read_states(connected(ports[1], "controller", clean=False),
                         lambda states: "lost" in states and states[-1] == "ready")

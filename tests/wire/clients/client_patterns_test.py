@@ -6,6 +6,7 @@ import sys
 import time
 
 from tests.wire.harness import OWN, brokers, main, slow
+from tests.wire.messages import leave
 from tests.wire.retained.helpers import retain, retained_now
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, connect, disconnect, prop, puback, pubcomp,
@@ -211,8 +212,7 @@ def test_telegraf(broker):
             if turn % 2:
                 telegraf.reset()
             else:
-                telegraf.send(disconnect(version))
-                telegraf.expect_end()
+                leave(telegraf)
 
 
 # -- Sparkplug B: NDEATH as will with bdSeq, births in sequence, a primary host with STATE
@@ -319,8 +319,7 @@ def test_fall_back_to_what_is_spoken(broker):
                                will=("esp/status", "offline", 0, True, b""))
         client.send(publish("esp/status", "online", 0, version=version, retain=True))
         client.exchange(PINGREQ, PINGRESP)
-        client.send(disconnect(version))
-        client.expect_end()
+        leave(client)
     equal(retained_now(broker, "esp/#"), {"esp/status": b"online"}, "no will after DISCONNECT")
     forget(broker, "esp/#")
 

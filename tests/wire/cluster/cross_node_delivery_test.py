@@ -207,8 +207,7 @@ def sessions_of_dead_nodes_come_back(starts_at_once):
                 cluster.start(victim)
             began = time.monotonic()
             client = other.socket()
-            client.send(connect(name, clean=False, properties=KEPT))
-            connack = client.next()
+            connack = client.ask(connect(name, clean=False, properties=KEPT))
             took = time.monotonic() - began
             equal((connack.reason, connack.present), (0, 1), "CONNACK")
             check(took < 1.8 * time_factor(), f"CONNACK after {took:.2f} s")

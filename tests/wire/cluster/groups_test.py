@@ -6,9 +6,9 @@ from tests.wire.auth.guarded import subscribes
 from tests.wire.auth.tokens import Issued, token
 from tests.wire.cluster.groups import numbers, work
 from tests.wire.harness import OWN, main, memory, slow
-from tests.wire.messages import KEPT
+from tests.wire.messages import KEPT, leave
 from tools.testbed import PATIENCE, Cluster, Node, equal, until
-from tools.testbed.packets import PINGREQ, PINGRESP, disconnect, prop, puback, publish, subscribe
+from tools.testbed.packets import PINGREQ, PINGRESP, prop, puback, publish, subscribe
 
 ONE_AT_A_TIME = prop(0x21, 1)
 
@@ -53,8 +53,7 @@ def test_a_worker_that_hangs_holds_one(broker):
 def test_nothing_is_lost_with_the_session_of_a_member(broker):
     ending = member(broker, "ending", "$share/w/end", KEPT)
     away = member(broker, "away", "$share/w/end", KEPT)
-    away.send(disconnect())
-    away.expect_end()
+    leave(away)
     jobs(broker.client(), 500, lambda _: "end")
     equal(ending.next().payload, b"0")
     broker.client("ending")  # a clean start ends the session

@@ -7,15 +7,15 @@ import sys
 
 from tests.wire.cluster.helpers import id_of, inbox_ranges, wait_for_inbox_voters
 from tests.wire.harness import MB, OWN, folder, main, memory, slow
+from tests.wire.messages import leave
 from tests.wire.storage.small_disk import SmallDisk
 from tools.testbed import READY, Cluster, Node, ask, check, ctl, elapse, equal, manage, until
-from tools.testbed.packets import disconnect, puback, publish
+from tools.testbed.packets import puback, publish
 
 
 def leave_session(node):
     client = node.subscriber(("orders", 1), version=4, name="away", clean=False)
-    client.send(disconnect(4))
-    client.expect_end()
+    leave(client)
 
 
 def order(node, payload):

@@ -6,6 +6,7 @@ import signal
 import threading
 import time
 
+from tests.wire.messages import leave
 from tools.testbed import PATIENCE, Client, WireError, check, elapse, free_ports
 from tools.testbed.packets import (PINGREQ, PINGRESP, PUBACK, PUBLISH, SESSION_EXPIRY, connect,
                                    disconnect, prop, puback, publish, subscribe)
@@ -143,8 +144,7 @@ class Ledger:
         for number in range(self.SESSIONS):
             client = cluster.nodes[0].subscriber((f"ledger/{number}", 1), name=f"ledger{number}",
                                                  properties=b"", version=4, clean=False)
-            client.send(disconnect(4))
-            client.expect_end()
+            leave(client)
 
     def write(self):
         self.sent += 1

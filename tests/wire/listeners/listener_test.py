@@ -13,6 +13,7 @@ from tests.wire.clients.stock import Subscriber
 from tests.wire.harness import OWN, Skip, folder, have, main, slow
 from tests.wire.listeners.transports import (TLS, WS, WSS, Listening, TlsClient, WebClient, frame,
                                              serves, tls_listener)
+from tests.wire.messages import leave
 from tools.testbed import Client, WireError, check, equal, until, write_file
 from tools.testbed.packets import connect, disconnect, puback, publish
 
@@ -26,8 +27,7 @@ def test_tls():
                 client = TlsClient(broker.ports[TLS], authority, tls12=tls12)
                 equal(client.login("tls"), 0, "CONNACK")
                 serves(client)
-                client.send(disconnect())
-                client.expect_end()
+                leave(client)
                 equal(client.socket.recv(10), b"", "close_notify, and not an error")
                 client.close()
 
@@ -85,8 +85,7 @@ def test_client_certificates():
             client = TlsClient(broker.ports[TLS], authority, own=authority.sign("dev"))
             equal(client.login("any", user_name="ignored", password="wrong"), 0, "CONNACK")
             for topic, reason in (("allowed", 0x10), ("other", 0x87)):
-                client.send(publish(topic, b"x", 1, 7))
-                client.expect(puback(7, reason))
+                client.exchange(publish(topic, b"x", 1, 7), puback(7, reason))
             broker.wait_for_log("as any .*u'dev'")
             for own, why in ((None, "did not return a certificate"),
                              (stranger.sign("dev"), "unable to get local issuer certificate"),
@@ -310,8 +309,7 @@ def test_websocket():
                 client.send_raw(frame(0x02, packet[:7]) + frame(0x89, b"ping") +
                                 frame(0x80, packet[7:]))
                 client.expect(packet)
-                client.send(disconnect())
-                client.expect_end()
+                leave(client)
                 equal(client.closed, 1000, "close code")
 
 

@@ -36,8 +36,7 @@ class TlsClient(Client):
         return self.socket.pending() or super().readable(seconds)
 
     def login(self, name="", **options):
-        self.send(connect(name, self.version, **options))
-        packet = self.next()
+        packet = self.ask(connect(name, self.version, **options))
         equal(packet.type, 2, "CONNACK")
         return packet.reason
 
@@ -50,8 +49,7 @@ def tls_listener(authority, extra="", protocol="tls", name="localhost", **option
 
 def serves(client):
     """Messages go both ways, small and large."""
-    client.send(subscribe(1, "own/#"))
-    client.expect(suback(1, 0))
+    client.exchange(subscribe(1, "own/#"), suback(1, 0))
     for size in (1, 20_000, 300_000):
         packet = publish("own/topic", b"x" * size)
         client.send(packet)

@@ -56,8 +56,7 @@ def test_text_of_clients_is_escaped():
         data = os.path.join(place, "data")
         with Node(arguments=("--port", "0", "--data", data), env={"log.level": "debug"}) as node:
             client = node.client(name)
-            client.send(subscribe(1, ("b/" + CONTROLS, 1)))
-            client.next()
+            client.ask(subscribe(1, ("b/" + CONTROLS, 1)))
             client.send(publish(topic, CONTROLS.encode(), retain=True))
             client.send(publish("bytes", b"\x85", retain=True))
             until(lambda: len(ask(data, "retained")["messages"]) == 2,

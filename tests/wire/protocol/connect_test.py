@@ -6,6 +6,7 @@ import time
 from tests.wire.auth.guarded import Guarded
 from tests.wire.auth.guarded import user as user_entry
 from tests.wire.harness import OWN, brokers, main
+from tests.wire.messages import leave
 from tests.wire.retained.helpers import retain, retained_now
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, Packet, connect, disconnect, frame, prop,
@@ -264,8 +265,7 @@ def test_retained_messages_outlive_the_session(broker):
     for version in VERSIONS:
         publisher = broker.client("mortal", version)
         retain(publisher, f"outlives/{version}", "x")
-        publisher.send(disconnect(version))
-        publisher.expect_end()
+        leave(publisher)
         broker.client("mortal", version).close()
         equal(retained_now(broker, f"outlives/{version}"), {f"outlives/{version}": b"x"})
         retain(broker.client(), f"outlives/{version}", "")

@@ -2,6 +2,7 @@
 import sys
 
 from tests.wire.harness import OWN, brokers, main
+from tests.wire.messages import leave
 from tools.testbed import Node, check, equal
 from tools.testbed.packets import (PINGREQ, PINGRESP, block, connect, disconnect, frame, prop,
                                    puback, publish, string, suback, subscribe, u16, unsubscribe,
@@ -89,8 +90,7 @@ def test_an_assigned_id_has_a_session_like_any_other(broker):
     check(0x11 not in client.connack.properties, "an expiry that is granted goes without saying")
     equal(client.connack.present, 0)
     client.exchange(subscribe(1, ("assigned", 1)), suback(1, 1))
-    client.send(disconnect())
-    client.expect_end()
+    leave(client)
     broker.client().exchange(publish("assigned", "waits", 1, 1), puback(1))
     client = broker.client(name, 5, clean=False, properties=lasting)
     equal((client.connack.present, client.next().payload), (1, b"waits"))

@@ -2,6 +2,7 @@
 import sys
 
 from tests.wire.harness import OWN, brokers, folder, main
+from tests.wire.messages import leave
 from tools.testbed import Node, equal
 from tools.testbed.packets import (connect, disconnect, prop, puback, publish, suback, subscribe,
                                    unsuback, unsubscribe)
@@ -92,8 +93,7 @@ def test_clean_start_ends_subscriptions():
         for i in range(30):
             old = broker.client("same", **kept(5))
             old.ask(subscribe(1, "old"))
-            old.send(disconnect(5))
-            old.expect_end()
+            leave(old)
             new = broker.socket()
             new.send(connect("same"))
             equal(new.next().type, 2)

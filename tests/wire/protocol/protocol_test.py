@@ -2,6 +2,7 @@
 import sys
 
 from tests.wire.harness import brokers, main, memory
+from tests.wire.messages import leave
 from tools.testbed import WireError, check, equal
 from tools.testbed.packets import (PINGREQ, PINGRESP, Packet, connect, disconnect, prop, puback,
                                    pubcomp, publish, pubrec, pubrel, suback, subscribe, unhex,
@@ -37,8 +38,7 @@ def test_connect_of_311_ping_disconnect(broker):
 
 def test_connect_of_5_ping_disconnect(broker):
     client = broker.socket(5)
-    client.send(unhex("10 0f 00 04 4d 51 54 54 05 02 00 3c 00 00 02 76 35"))
-    connack = client.next()
+    connack = client.ask(unhex("10 0f 00 04 4d 51 54 54 05 02 00 3c 00 00 02 76 35"))
     equal((connack.type, connack.flags, connack.present, connack.reason), (2, 0, 0, 0))
     equal(connack.properties[0x21], 10_000, "receive maximum")
     equal(connack.properties[0x27], 16 << 20, "maximum packet size")
@@ -91,8 +91,7 @@ def test_connect_session_present_is_never_claimed_for_a_lost_session(broker):
         for clean in (False, True, False):
             client = broker.client(f"lost{version}", version, clean=clean)
             equal(client.connack.present, 0)
-            client.send(disconnect(version))
-            client.expect_end()
+            leave(client)
     equal(broker.client("lost5", 5, clean=False).connack.present, 0)
 
 
@@ -384,8 +383,7 @@ def test_no_local_of_one_of_two_overlapping(broker):
     client = broker.client("half local")
     client.exchange(subscribe(1, ("half/#", 4 | 2), properties=prop(0x0B, 1)), suback(1, 2))
     client.exchange(subscribe(2, ("half/+", 0), properties=prop(0x0B, 2)), suback(2, 0))
-    client.send(publish("half/x", "own"))
-    client.expect(publish("half/x", "own", properties=prop(0x0B, 2)))
+    client.exchange(publish("half/x", "own"), publish("half/x", "own", properties=prop(0x0B, 2)))
 
 
 @BOTH
@@ -548,8 +546,7 @@ def test_ping_of_packet_class(broker):
           ("t", b"p", {0x26: [(b"a", b"b")], 0x0B: [300]}))
     client = broker.client()
     try:
-        client.send(PINGREQ)
-        client.expect("d0 01")
+        client.exchange(PINGREQ, "d0 01")
     except WireError:
         return
     raise WireError("a wrong packet must be seen")

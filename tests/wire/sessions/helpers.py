@@ -1,8 +1,8 @@
 """What the cases about persistent sessions share."""
 from tests.wire.messages import KEPT, leave
 from tools.testbed import equal
-from tools.testbed.packets import (PINGREQ, PINGRESP, disconnect, prop, pubcomp, publish, pubrel,
-                                   suback, subscribe)
+from tools.testbed.packets import (PINGREQ, PINGRESP, prop, pubcomp, publish, pubrel, suback,
+                                   subscribe)
 
 EXPIRY = prop(0x11, 3600)
 
@@ -49,8 +49,7 @@ def leaves(broker, name, *filters, version=5):
     for number, topic in enumerate(filters, 1):
         one.exchange(subscribe(number, (topic, 1), version=version),
                      suback(number, 1, version=version))
-    one.send(disconnect(version))
-    one.expect_end()
+    leave(one)
 
 
 def session(node, name, *filters, **options):
@@ -63,5 +62,4 @@ def session(node, name, *filters, **options):
 def away(broker, name="away"):
     client = broker.client(name, 5, clean=False, properties=KEPT)
     client.exchange(subscribe(1, ("large", 1)), suback(1, 1))
-    client.send(disconnect())
-    client.expect_end()
+    leave(client)

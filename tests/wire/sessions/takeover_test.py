@@ -7,7 +7,7 @@ from tests.wire.harness import OWN, main, slow
 from tests.wire.messages import leave, subscribe_all
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import equal
-from tools.testbed.packets import QUOTA, disconnect, puback, publish, subscribe
+from tools.testbed.packets import QUOTA, puback, publish, subscribe
 
 WORKER = 'subscribe = ["#"]\npublish = ["#"]\n'
 GUEST = 'subscribe = ["jobs/#", "!jobs/secret"]\n'
@@ -41,8 +41,7 @@ def test_a_client_takes_its_own_place_at_the_limit():
         broker.wait_for_log("OUT_OF_TENANT_RESOURCE.*third.*connections")
         for _ in range(3):
             first = broker.user("red/u", "first")
-        first.send(disconnect(5))
-        first.expect_end()
+        leave(first)
         equal(third.next().reason, 0, "CONNACK, as soon as there is a place")
         broker.knock("red/u", client="fourth").expect_end()
 

@@ -3,6 +3,7 @@ import sys
 import time
 
 from tests.wire.harness import MB, OWN, brokers, main, slack, slow
+from tests.wire.messages import leave
 from tools.testbed import Node, WireError, check, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, connect, disconnect, prop, puback, pubcomp,
                                    publish, pubrec, pubrel, suback, subscribe, unsuback,
@@ -21,8 +22,7 @@ def test_keep_alive_ends_silent_clients_after_one_and_a_half(broker):
     silent = [broker.client(f"silent{v}", v, keep_alive=1,
                             will=(f"silent/{v}", "gone", 0, False, b"")) for v in VERSIONS]
     other, busy = broker.client("never", 4, keep_alive=0), broker.client("busy", 5, keep_alive=2)
-    watcher.send(PINGREQ)
-    watcher.expect(PINGRESP)
+    watcher.exchange(PINGREQ, PINGRESP)
     for client in silent:
         client.expect_end(0x8D)
         took = time.monotonic() - started
@@ -125,8 +125,7 @@ def test_no_will_after_a_clean_disconnect(broker):
     watcher = broker.subscriber(("will/#", 0))
     for version in VERSIONS:
         client = broker.client("clean", version, will=WILL)
-        client.send(disconnect(version))
-        client.expect_end()
+        leave(client)
     # The next will is the first that is seen.
     broker.client("fence", 5, will=("will/fence", "x", 0, False, b"")).send(disconnect(5, 0x04))
     watcher.expect(publish("will/fence", "x"))
@@ -253,8 +252,7 @@ def test_shared_subscription_distributes(broker):
         equal([p.payload for p in taken([other], 400)[0]], wanted, "the other group")
         equal([p.payload for p in taken([plain], 400)[0]], wanted, "not shared")
         for client in [*members, plain, other]:
-            client.send(disconnect(version))
-            client.expect_end()
+            leave(client)
 
 
 @BOTH
@@ -275,8 +273,7 @@ def test_shared_member_leaves(broker):
     leaves = broker.subscriber(("$share/leave/lv", 1))
     gone = broker.subscriber(("$share/leave/lv", 1))
     leaves.exchange(unsubscribe(2, "$share/leave/lv"), unsuback(2, 0))
-    gone.send(disconnect())
-    gone.expect_end()
+    leave(gone)
     publisher = broker.client()
     for i in range(1, 31):
         publisher.ask(publish("lv", str(i), 1, i))
@@ -458,8 +455,7 @@ def test_slow_reader_holds_others_up_for_a_bounded_time():
 def test_slow_reader_gets_what_was_queued(broker):
     """A reader that was slow for less than the limit misses nothing."""
     slow = broker.socket(5, receive_buffer=4096)
-    slow.send(connect("later", 5))
-    slow.next()
+    slow.ask(connect("later", 5))
     slow.exchange(subscribe(1, ("later", 1)), suback(1, 1))
     publisher = broker.client()
     payload = b"x" * 20_000

@@ -6,10 +6,10 @@ import signal
 import sys
 
 from tests.wire.harness import OWN, folder, main, slow
-from tests.wire.messages import acked
+from tests.wire.messages import acked, leave
 from tools.testbed import Node, check, ctl, equal, skald
 from tools.testbed.damage import flip, hashes_of, largest, zero_end
-from tools.testbed.packets import disconnect, publish, suback, subscribe
+from tools.testbed.packets import publish, suback, subscribe
 
 COUNT = 1500
 
@@ -19,8 +19,7 @@ def load(data, end, size=100):
     broker = Node(env={"node.data_dir": data, "mqtt.max_queued_messages": 100_000})
     keeper = broker.client("keeper", 4, clean=False)
     keeper.exchange(subscribe(1, ("kept/#", 1), version=4), suback(1, 1, version=4))
-    keeper.send(disconnect(4))
-    keeper.expect_end()
+    leave(keeper)
     writer = broker.client("writer", 4)
     for number in range(COUNT):
         payload = os.urandom(size) + str(number).encode()

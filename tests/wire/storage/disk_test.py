@@ -10,10 +10,10 @@ import sys
 import time
 
 from tests.wire.harness import MB, OWN, main, memory, slow
+from tests.wire.messages import leave
 from tests.wire.storage.small_disk import SmallDisk
 from tools.testbed import Node, WireError, check, elapse, equal, until
-from tools.testbed.packets import (PINGREQ, PINGRESP, connect, disconnect, puback, publish, suback,
-                                   subscribe)
+from tools.testbed.packets import PINGREQ, PINGRESP, connect, puback, publish, suback, subscribe
 
 PAYLOAD = 16 << 10
 
@@ -27,8 +27,7 @@ def node(disk, reserve=0, **more):
 def offline_session(broker):
     client = broker.client("keeper", 4, clean=False)
     client.exchange(subscribe(1, ("kept/#", 1), version=4), suback(1, 1, version=4))
-    client.send(disconnect(4))
-    client.expect_end()
+    leave(client)
 
 
 class Writer:

@@ -5,10 +5,10 @@ import sys
 import threading
 
 from tests.wire.harness import OWN, main, memory, slow
-from tests.wire.messages import KEPT
+from tests.wire.messages import KEPT, leave
 from tests.wire.sessions.helpers import away
 from tools.testbed import Node, equal
-from tools.testbed.packets import disconnect, publish, suback, subscribe
+from tools.testbed.packets import publish, suback, subscribe
 
 
 def publish_at_once(broker, count, size, retain):
@@ -52,8 +52,7 @@ def end_long_filters(*forms):
             for first in range(0, 200, 10):
                 filters = [(form % i + "x" * 50_000, 1) for i in range(first, first + 10)]
                 many.exchange(subscribe(1, *filters), suback(1, *[1] * 10))
-            many.send(disconnect())
-            many.expect_end()
+            leave(many)
             for other in ("a/b", "$share/g/a/b"):
                 broker.client("other", 5).exchange(subscribe(1, (other, 0)), suback(1, 0))
 

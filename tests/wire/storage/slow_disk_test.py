@@ -6,8 +6,9 @@ import sys
 import time
 
 from tests.wire.harness import OWN, folder, main, preloaded, slow, time_factor
+from tests.wire.messages import leave
 from tools.testbed import Node, check, until
-from tools.testbed.packets import connect, disconnect, subscribe
+from tools.testbed.packets import connect, subscribe
 
 SYNC_S = 0.015
 FAST_S = 0.002
@@ -92,8 +93,7 @@ def test_a_thousand_connects_write_nothing():
             for number in range(1000):
                 client = broker.socket(4)
                 client.exchange(connect(f"c{attempt}-{number}", 4), b"\x20\x02\0\0")
-                client.send(disconnect(4))
-                client.expect_end()
+                leave(client)
             return files.have_changed()
         check(not all(map(writes, range(3))), "something was written")
 

@@ -8,9 +8,10 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 from tests.wire.harness import OWN, main, memory, slow
+from tests.wire.messages import leave
 from tests.wire.storage.small_nodes import FULL, MB, PAYLOAD, SmallNodes, consume, send
 from tools.testbed import check, elapse, equal, until
-from tools.testbed.packets import disconnect, publish
+from tools.testbed.packets import publish
 
 
 @slow
@@ -39,8 +40,7 @@ def test_nodes_stay_ready_when_groups_fill_their_disks():
     with SmallNodes(100, 100, 100) as site:
         groups = [(f"$share/group{number}/news", 1) for number in range(100)]
         device = site.nodes[0].subscriber(*groups, version=4, name="device", clean=False)
-        device.send(disconnect(4))
-        device.expect_end()
+        leave(device)
         writer = site.nodes[0].client()
         until(lambda: send(writer, "news", 8000) == FULL, "a publish is refused", 120)
         for index, node in enumerate(site.nodes):
@@ -115,8 +115,7 @@ def passes_beside_a_backlog(site, backlog):
         site.store("stream", 2)
         worker = site.nodes[-1].subscriber(("$queue/stream", 1), version=4)
         consume(worker, 2 * MB // PAYLOAD)
-        worker.send(disconnect(4))
-        worker.expect_end()
+        leave(worker)
     site.ctl("purge", "jobs", "--yes")
     site.await_empty()
 

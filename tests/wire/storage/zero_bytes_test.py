@@ -5,9 +5,9 @@ Needs the right to mount a tmpfs; it is skipped otherwise.
 import sys
 
 from tests.wire.harness import OWN, main, memory, slow
+from tests.wire.messages import leave
 from tests.wire.storage.small_nodes import FULL, MB, PAYLOAD, RESERVE, SmallNodes, consume, send
 from tools.testbed import check, until
-from tools.testbed.packets import disconnect
 
 
 def paced(megabytes):
@@ -17,8 +17,7 @@ def paced(megabytes):
 
 def store_backlog(site):
     absent = site.nodes[0].subscriber(("kept", 1), version=4, name="absent", clean=False)
-    absent.send(disconnect(4))
-    absent.expect_end()
+    leave(absent)
     site.store("kept", 10)
     site.store("jobs", 40)
 

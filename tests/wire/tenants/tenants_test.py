@@ -159,8 +159,7 @@ def test_bytes_in_queues_are_limited():
             while len(got) != before:
                 before = len(got)
                 elapse(0.05)
-                one.send(PINGREQ)
-                packet = one.next()
+                packet = one.ask(PINGREQ)
                 while packet.type == 3:
                     got.append(int(packet.payload[:5]))
                     if count is None or len(got) <= count:
