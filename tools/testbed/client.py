@@ -6,7 +6,7 @@ import struct
 import time
 
 from .checks import PATIENCE, WireError
-from .packets import CONNACK, DISCONNECT, Packet, take, unhex
+from .packets import CONNACK, DISCONNECT, Packet, suback, subscribe, take, unhex
 
 
 class Client:
@@ -119,6 +119,13 @@ class Client:
     def exchange(self, out, back):
         self.send(unhex(out) if isinstance(out, str) else out)
         self.expect(back)
+
+    def subscribe(self, *filters):
+        """The SUBACK must come next, and grant the QoS of each filter. Returns this client."""
+        granted = [one[1] & 3 if isinstance(one, tuple) else 0 for one in filters]
+        self.exchange(subscribe(1, *filters, version=self.version),
+                      suback(1, *granted, version=self.version))
+        return self
 
     def close(self):
         self.socket.close()

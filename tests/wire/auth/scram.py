@@ -1,5 +1,6 @@
 """A client's side of SCRAM."""
 import base64
+import functools
 import hashlib
 import hmac
 import os
@@ -10,8 +11,10 @@ from tools.testbed.packets import frame, prop
 
 METHOD = "SCRAM-SHA-256"
 CONTINUE, AGAIN = 0x18, 0x19
+pbkdf2 = functools.cache(hashlib.pbkdf2_hmac)  # a client remembers its salted password
 
 
+@functools.cache
 def entry(name, password="sesame"):
     code, out, error = passwd(name, "--scram", password=password)
     equal((code, error), (0, ""), "skald passwd --scram")
@@ -39,8 +42,7 @@ class Exchange:
         challenge = challenge.decode()
         fields = dict(part.split("=", 1) for part in challenge.split(","))
         check(fields["r"].startswith(self.nonce), "the server's nonce")
-        salted = hashlib.pbkdf2_hmac("sha256", self.password, base64.b64decode(fields["s"]),
-                                     int(fields["i"]))
+        salted = pbkdf2("sha256", self.password, base64.b64decode(fields["s"]), int(fields["i"]))
         key = hmac.digest(salted, b"Client Key", "sha256")
         text = f"c=biws,r={fields['r']}"
         signed = f"{self.bare},{challenge},{text}".encode()
