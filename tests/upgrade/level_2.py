@@ -2,7 +2,7 @@
 its receipt, a delayed message, and a queue with the settings of retries."""
 from tests.wire.messages import acked, take_one
 from tools.testbed import ask, ctl, equal, until
-from tools.testbed.packets import PINGREQ, PINGRESP, disconnect, prop, suback, subscribe
+from tools.testbed.packets import PINGREQ, PINGRESP, disconnect, prop
 
 REPLAY = "$replay/past/earliest/reading/#"
 YEARS = 4_000_000_000  # seconds
@@ -25,9 +25,9 @@ def store(data, node, user):
     ctl(data, "declare", "later", "later/#", "--retry-delay-s", "7", "--prefetch", "3")
     writer, reader, lamp = (session(node, user, name) for name in ("meter-2", "chart", "lamp"))
     acked(writer, "reading/a", "read")
-    reader.exchange(subscribe(1, (REPLAY, 1)), suback(1, 1))
+    reader.subscribe((REPLAY, 1))
     equal(take_one(reader), b"read", "the replay")
-    lamp.exchange(subscribe(1, ("lamp", 1)), suback(1, 1))
+    lamp.subscribe(("lamp", 1))
     for client in (reader, lamp):
         leave(client)
     until(lambda: "lamp" in ctl(data, "clients", "--state", "away"), "the lamp is offline")

@@ -6,7 +6,6 @@ import random
 from tests.upgrade.level_2 import YEARS, leave, session
 from tests.wire.messages import acked, take_one
 from tools.testbed import ask, ctl, equal, until
-from tools.testbed.packets import suback, subscribe
 
 SET_UP = f"""
 [tenant.farm]
@@ -58,7 +57,7 @@ def store(data, node, user):
         acked(writer, topic, PICTURE)
     ctl(data, "erase", "--filter", "+/erased", "--yes")
     row_of(node, user, "NBIRTH", BIRTH)
-    valve.exchange(subscribe(1, ("valve", 1)), suback(1, 1))
+    valve.subscribe(("valve", 1))
     for client in (writer, valve):
         leave(client)
     until(lambda: "valve-1" in ctl(data, "clients", "--state", "away"), "the valve is offline")

@@ -11,8 +11,8 @@ from tests.mqtt.sink.real.cases import sink_table
 from tests.wire.auth.guarded import user
 from tests.wire.messages import acked
 from tools.testbed import READY, Client, WireError, ask, ctl, elapse, equal, until
-from tools.testbed.packets import (SESSION_EXPIRY, connect, disconnect, prop, puback, suback,
-                                   subscribe, unsuback, unsubscribe)
+from tools.testbed.packets import (SESSION_EXPIRY, connect, disconnect, prop, puback, unsuback,
+                                   unsubscribe)
 
 PAUSE = 0.2  # seconds between two steps of one kind
 # The filter of each persistent session that must get something. Only the workers stay connected.
@@ -39,7 +39,7 @@ class MixedLoad:
         self.owed, self.got = collections.defaultdict(set), collections.defaultdict(set)
         for name, filter_ in {**WORKERS, **READERS}.items():
             with self.client(name) as client:
-                client.exchange(subscribe(1, (filter_, 1)), suback(1, 1))
+                client.subscribe((filter_, 1))
         self.bridged = far.subscriber(("job/#", 1))
         until(self.is_bridged, "the bridge is up", READY)
         steps = [self.job, self.session, self.retained, self.will, self.record]
@@ -94,7 +94,7 @@ class MixedLoad:
         name = f"session-{number}"
         with self.client(name) as client:
             self.owed["presence"] |= {f"{name}/connected", f"{name}/disconnected"}
-            client.exchange(subscribe(1, (f"to/{name}", 1), ("brief", 1)), suback(1, 1, 1))
+            client.subscribe((f"to/{name}", 1), ("brief", 1))
         with self.client(name) as client:
             client.exchange(unsubscribe(1, "brief"), unsuback(1, 0))
         with self.client("sender", clean=True) as client:
@@ -142,7 +142,7 @@ class MixedLoad:
         for name, owed in self.owed.items():
             with contextlib.suppress(WireError), self.client(name) as client:
                 if name == "retained":
-                    client.exchange(subscribe(1, ("state/#", 1)), suback(1, 1))
+                    client.subscribe(("state/#", 1))
                 while not owed <= self.got[name]:
                     self.take(name, client)
             equal(owed - self.got[name], set(), f"lost for {name}")

@@ -154,8 +154,7 @@ def half_finished(account):
 def connected(account):
     """Clients that kill -9 finds connected, with wills and messages they have not acknowledged."""
     will = ("state/will", f"{account.name}: gone", 1, 1)
-    client = account.client("online", 4, will=(*will, b""))
-    client.exchange(subscribe(1, ("live", 1), version=4), suback(1, 1, version=4))
+    client = account.client("online", 4, will=(*will, b"")).subscribe(("live", 1))
     account.sessions["online"] = {"version": 4, "messages": [], "probes": []}
     for number in range(3):
         account.publish("live", f"live {number}", 1, receivers=["online"])

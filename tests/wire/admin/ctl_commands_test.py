@@ -11,7 +11,7 @@ from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.messages import KEPT
 from tests.wire.nodes import node
 from tools.testbed import READY, Cluster, Node, ask, check, ctl, equal, free_ports, until
-from tools.testbed.packets import PINGREQ, connect, prop, publish, suback, subscribe
+from tools.testbed.packets import PINGREQ, connect, prop, publish, subscribe
 
 
 @OWN
@@ -276,7 +276,7 @@ def test_a_changed_limit_holds_for_a_client_that_was_connecting():
         ctl(data, "limit", "default", "MaxTopicFiltersPerInbox", "1")
         set_size(broker, data, 400)
         reader, first = (broker.client(name, properties=KEPT) for name in ("reader", "device"))
-        reader.exchange(subscribe(1, ("a", 1)), suback(1, 1))
+        reader.subscribe(("a", 1))
         # The reader acknowledges nothing, so these publishes delay the takeover.
         for other in [broker.client() for _ in range(120)]:
             other.send(*(publish("a", "x", 1, number) for number in range(1, 6)))
@@ -287,7 +287,7 @@ def test_a_changed_limit_holds_for_a_client_that_was_connecting():
         ctl(data, "limit", "default", "MaxTopicFiltersPerInbox", "2")
         set_size(broker, data, 401)
         second.next()
-        second.exchange(subscribe(1, ("b", 1), ("c", 1)), suback(1, 1, 1))
+        second.subscribe(("b", 1), ("c", 1))
 
 
 @OWN

@@ -232,8 +232,7 @@ def test_ranges_are_split_under_load():
         for number in range(sessions):
             node = cluster.nodes[number % 3]
             receiver = node.client(f"r{number}", clean=False, properties=KEPT)
-            receiver.send(subscribe(1, (f"to/{number}", 1)))
-            equal(receiver.next().type, 9, "SUBACK")
+            equal(receiver.ask(subscribe(1, (f"to/{number}", 1))).type, 9, "SUBACK")
             flows.append((cluster.nodes[(number + 1) % 3].client(f"p{number}"), receiver))
 
         def send(publisher, number):
@@ -266,8 +265,7 @@ def fill_with_sessions(cluster):
     for number in range(100):
         client = cluster.nodes[number % 3].client(f"away{number}", clean=False,
                                                   properties=KEPT)
-        client.send(subscribe(1, ("to/all", 1)))
-        equal(client.next().type, 9, "SUBACK")
+        equal(client.ask(subscribe(1, ("to/all", 1))).type, 9, "SUBACK")
         client.close()
 
 

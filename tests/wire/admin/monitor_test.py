@@ -83,8 +83,7 @@ def test_metrics_count_what_clients_do():
 def test_metrics_of_persistent_sessions_and_retained_messages():
     with Seen(data=True) as broker:
         expiry = prop(0x11, 1000)
-        keeper = broker.client("keeper", properties=expiry)
-        keeper.exchange(subscribe(1, ("q/#", 1)), suback(1, 1))
+        keeper = broker.client("keeper", properties=expiry).subscribe(("q/#", 1))
         keeper.close()
         broker.until_metric(of("skald_sessions_online"), 0)
         sender = broker.client("sender")
@@ -260,8 +259,7 @@ def test_metrics_are_well_formed_and_their_counters_grow():
     limited = "[tenant.red]\nTotalConnections = 5\n"
     with two_tenants(data=True) as broker:
         texts = [broker.http("/metrics")[1]]
-        red = user(broker, "red/u", "r")
-        red.exchange(subscribe(1, ("$share/g/a", 1), ("a", 1)), suback(1, 1, 1))
+        red = user(broker, "red/u", "r").subscribe(("$share/g/a", 1), ("a", 1))
         red.send(publish("a", "x", 1, 1, retain=True))
         equal(sorted(red.next().type for _ in range(3)), [3, 3, 4])
         broker.until_metric(of("skald_publishes_received_total", "red"), 1)
@@ -384,8 +382,7 @@ def test_sys_ends_with_unsubscribe_and_heeds_retain_handling():
 def test_sys_reaches_persistent_sessions_also_after_they_return():
     with Seen(data=True) as broker:
         expiry = prop(0x11, 1000)
-        client = broker.client("p", properties=expiry)
-        client.exchange(subscribe(1, ("$SYS/broker/uptime", 1)), suback(1, 1))
+        client = broker.client("p", properties=expiry).subscribe(("$SYS/broker/uptime", 1))
         values_of(client, lambda got: len(got) == 1)
         values_of(client, lambda got: len(got) == 1)
         client.close()
@@ -411,8 +408,7 @@ def test_stats_are_a_tenants_own():
         blue = user(broker, "blue/u", "x")
         broker.until_metric(of("skald_publishes_received_total", "red"), 5)
         equal(broker.metric(of("skald_publishes_received_total", "blue")), 0)
-        blue.send(subscribe(1, "$SYS/#"))
-        equal(blue.next().codes, [0])
+        equal(blue.ask(subscribe(1, "$SYS/#")).codes, [0])
         got = values_of(blue, lambda got: len(got) > 40 and "$SYS/broker/uptime" in got)
         equal(got["$SYS/broker/clients/connected"][0], "1")
         equal(got["$SYS/broker/publish/messages/received"][0], "0")
@@ -425,15 +421,13 @@ def test_sys_of_operators_is_that_of_the_node():
     config = TENANTS % (hashed(), hashed()) + (
         '[[user]]\nname = "ops/u"\npassword = "%s"\n' % hashed())
     with Seen(config, env={"admin.tenant": "ops"}) as broker:
-        red = user(broker, "red/u", "r")
-        red.exchange(subscribe(1, "$share/g/canary/#"), suback(1, 0))
+        red = user(broker, "red/u", "r").subscribe("$share/g/canary/#")
         for _ in range(5):
             red.send(publish("canary-topic", "canary"))
         red.exchange(publish("canary-kept", "canary", 1, 1, retain=True), puback(1, 0x10))
         blue = user(broker, "blue/u", "b")
         broker.until_metric(of("skald_publishes_received_total", "red"), 6)
-        ops = user(broker, "ops/u", "o")
-        ops.exchange(subscribe(1, "$SYS/#"), suback(1, 0))
+        ops = user(broker, "ops/u", "o").subscribe("$SYS/#")
         wanted = {"clients/connected": "3", "publish/messages/received": "6",
                   "retained messages/count": "1", "shared_subscriptions/count": "1",
                   "connections/socket/count": "3"}
@@ -442,7 +436,7 @@ def test_sys_of_operators_is_that_of_the_node():
         for name in ("heap/current", "heap/maximum"):
             check(int(got[f"$SYS/broker/{name}"][0]) > 1 << 20, name)
         check("canary" not in str(got), "a canary in sight")
-        blue.exchange(subscribe(1, "$SYS/#"), suback(1, 0))
+        blue.subscribe("$SYS/#")
         got = values_of(blue, lambda got: len(got) > 40 and "$SYS/broker/uptime" in got)
         equal(got["$SYS/broker/clients/connected"][0], "1")
         equal(got["$SYS/broker/publish/messages/received"][0], "0")
@@ -486,13 +480,11 @@ def test_events_of_limits_and_drops():
     # One loop: a publisher on another one would be held by bytes, not by the message.
     env = {"node.loops": 1, "mqtt.max_queued_messages": 1, "mqtt.max_inflight": 20}
     with two_tenants(env=env) as broker:
-        blue = user(broker, "blue/u", "b")
-        blue.exchange(subscribe(1, "free"), suback(1, 0))
-        blue.exchange(subscribe(1, "$SYS/x"), suback(1, 0))
+        blue = user(broker, "blue/u", "b").subscribe("free")
+        blue.subscribe("$SYS/x")
         blue.exchange(subscribe(1, "$SYS/y"), suback(1, 0x97))
         broker.wait_for_log("OUT_OF_TENANT_RESOURCE tenant=blue client_id=b .*what=subscriptions")
-        red = user(broker, "red/u", "r")
-        red.exchange(subscribe(1, ("t", 1)), suback(1, 1))
+        red = user(broker, "red/u", "r").subscribe(("t", 1))
         sender = user(broker, "red/u", "s")
         for number in range(1, 41):  # 20 are sent, 1 waits, and what came before its publisher did
             sender.exchange(publish("t", "x", 1, number), puback(number))
@@ -506,10 +498,8 @@ def test_events_of_limits_and_drops():
 @OWN
 def test_events_of_what_is_done():
     with Seen(env={"log.level": "debug"}) as broker:
-        client = broker.client("c", will=("gone", b"", 0, False, b""))
-        client.exchange(subscribe(1, ("a", 1)), suback(1, 1))
-        client.send(unsubscribe(2, "a"))
-        equal(client.next().type, 11)
+        client = broker.client("c", will=("gone", b"", 0, False, b"")).subscribe(("a", 1))
+        equal(client.ask(unsubscribe(2, "a")).type, 11)
         client.send(publish("kept\n", "x", retain=True), publish("kept\n", "", retain=True))
         client.exchange(PINGREQ, PINGRESP)
         client.reset()

@@ -11,7 +11,7 @@ from tests.wire.admin.served import Served
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, folder, main, slow
 from tools.testbed import check, elapse, equal, free_ports, until
-from tools.testbed.packets import prop, puback, publish, suback, subscribe
+from tools.testbed.packets import prop, puback, publish
 from tools.testbed.roamers import Roamers
 
 
@@ -19,8 +19,7 @@ def fill(broker):
     """Clients, sessions and messages to look at."""
     for name in ("dashboard", "sensor-kitchen", "sensor-cellar", HOSTILE):
         broker.subscriber(("home/+/temperature", 1), (f"{name[:6]}/#", 0), name=name)
-    away = broker.client("pager", properties=prop(0x11, 3600))
-    away.exchange(subscribe(1, ("alarm/#", 1)), suback(1, 1))
+    away = broker.client("pager", properties=prop(0x11, 3600)).subscribe(("alarm/#", 1))
     away.close()
     until(lambda: not broker.ask("client", id="pager")["client"][0]["connected"], "it is away")
     equal(broker.command("declare", name="alarms", filter="alarm/#")[0], 200)
@@ -117,8 +116,7 @@ def test_views_on_a_screen_and_a_phone():
 def test_the_overview_knows_the_time_before_it_was_opened():
     with Served() as broker, Chromium() as page:
         until(lambda: broker.ask("stats")["nodes"], "a first reading")
-        small = broker.client(properties=prop(0x27, 100))
-        small.exchange(subscribe(1, "a"), suback(1, 0))
+        small = broker.client(properties=prop(0x27, 100)).subscribe("a")
         small.send(publish("a", b"x" * 200) * 7)
         until(lambda: len(broker.ask("stats", history="true")["nodes"]) > 2, "readings", 60)
         log_in(page, broker, broker.token)

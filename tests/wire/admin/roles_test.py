@@ -4,7 +4,7 @@ import signal
 from tests.wire.admin.served import Served, Stream, make_token, operations
 from tests.wire.harness import OWN, main
 from tools.testbed import check, equal, until
-from tools.testbed.packets import prop, puback, publish, suback, subscribe
+from tools.testbed.packets import prop, puback, publish
 
 
 def followers(broker):
@@ -20,8 +20,7 @@ def test_the_role_read_gets_no_stream():
 @OWN
 def test_the_role_read_sees_no_payload():
     with Served() as broker:
-        away = broker.client("away", properties=prop(0x11, 3600))
-        away.exchange(subscribe(1, ("a", 1)), suback(1, 1))
+        away = broker.client("away", properties=prop(0x11, 3600)).subscribe(("a", 1))
         away.close()
         until(lambda: not broker.ask("client", id="away")["client"][0]["connected"], "it is away")
         broker.client().exchange(publish("a", b"secret", 1, 1, retain=True), puback(1))

@@ -59,7 +59,7 @@ def populate(site, tenant, mark):
         site.ctl("stream", "add", name, "news/#", "--tenant", tenant)
     for name in ("away", mark):
         away = site.node.client(name, properties=prop(0x11, 3600), **login)
-        away.exchange(subscribe(1, ("news/#", 1), (mark, 1)), suback(1, 1, 1))
+        away.subscribe(("news/#", 1), (mark, 1))
         leave(away)
     here = site.node.client("here", **login)
     here.exchange(publish("news/a", mark.encode(), 1, 1, retain=True), puback(1))

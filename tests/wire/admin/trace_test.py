@@ -101,7 +101,7 @@ def test_wrong_filter():
         reader, writer = broker.client("reader"), broker.client("writer")
         with traced(data, "client", "reader") as readers, \
                 traced(data, "topic", "sensors/#") as trace:
-            reader.exchange(subscribe(1, "sensor/kitchen"), suback(1, 0))
+            reader.subscribe("sensor/kitchen")
             sends(writer, "sensors/kitchen", reason=NO_SUBSCRIBER)
             trace.tells("dropped", "nobody has subscribed", client="writer")
             readers.tells("received", packet="SUBSCRIBE", topic="sensor/kitchen")
@@ -157,8 +157,7 @@ def test_minority():
 @OWN
 def test_too_large():
     with node() as (broker, data):
-        small = broker.client("small", properties=prop(0x27, 100))
-        small.exchange(subscribe(1, "photo"), suback(1, 0))
+        small = broker.client("small", properties=prop(0x27, 100)).subscribe("photo")
         with traced(data, "client", "small") as trace:
             sends(broker.client("writer"), "photo", b"x" * 200)
             trace.tells("dropped", "Maximum Packet Size", topic="photo", bytes=200)

@@ -9,7 +9,7 @@ from tests.wire.auth.guarded import user
 from tests.wire.harness import brokers, main, memory, on_one_and_three, slow
 from tests.wire.messages import leave
 from tools.testbed import ask, check, equal, until
-from tools.testbed.packets import SESSION_EXPIRY, prop, publish, suback, subscribe
+from tools.testbed.packets import SESSION_EXPIRY, prop, publish
 
 BUDGET = 4 << 20
 
@@ -27,8 +27,7 @@ class Unequal(Site):
         return self.node.client(name, user_name=f"{tenant}/u", password="sesame", **options)
 
     def abandon(self, tenant, name):
-        one = self.login(tenant, name, properties=prop(SESSION_EXPIRY, 3600))
-        one.exchange(subscribe(1, (name, 1)), suback(1, 1))
+        one = self.login(tenant, name, properties=prop(SESSION_EXPIRY, 3600)).subscribe((name, 1))
         leave(one)
         one.close()
 

@@ -528,7 +528,7 @@ def test_30_slow_reader_with_a_closed_window():
         bystander = Bystander(broker)
         stuck = broker.socket(4, receive_buffer=4096)
         stuck.exchange(connect("stuck", 4), "20 02 00 00")
-        stuck.exchange(subscribe(1, ("window", 1), version=4), suback(1, 1, version=4))
+        stuck.subscribe(("window", 1))
         publisher = broker.client("", 4)
         before = broker.memory()
         for i in range(1, 4001):
@@ -612,7 +612,7 @@ def test_32_fan_out_of_a_large_payload():
         for i in range(200):
             client = broker.socket(4, receive_buffer=4096)
             client.exchange(connect(f"fan{i}", 4), "20 02 00 00")
-            client.exchange(subscribe(1, "fan", version=4), suback(1, 0, version=4))
+            client.subscribe("fan")
             receivers.append(client)
         bystander = Bystander(broker)
         publisher = broker.client("", 4)
@@ -671,7 +671,7 @@ def test_45_bridges_do_not_loop():
         for broker in (left, right):
             end = broker.socket(4)
             end.exchange(connect("bridge", 4, level=0x84), "20 02 00 00")
-            end.exchange(subscribe(1, "#", version=4), suback(1, 0, version=4))
+            end.subscribe("#")
             ends.append(end)
         seen = right.subscriber("#", version=4)
         left.client("", 4).send(publish("loop", "x", version=4))

@@ -39,8 +39,7 @@ def test_22_retained_messages_on_their_way():
         writer = broker.user("all", "writer")
         for i in range(50):
             sends(writer, f"home/{i}", 0x10, retain=True)
-        bob = broker.user("bob", "bob", properties=prop(0x21, 1))
-        bob.exchange(subscribe(1, ("home/#", 1)), suback(1, 1))
+        bob = broker.user("bob", "bob", properties=prop(0x21, 1)).subscribe(("home/#", 1))
         first = bob.next()
         broker.reload(user("bob", rules=NARROW) + user("all"))
         bob.send(puback(first.packet_id))
@@ -209,8 +208,7 @@ def test_25_sessions_of_others_in_the_tenant():
     for policy in ("refuse", "replace"):
         with Guarded(f'foreign_session = "{policy}"\nmax_failures_address = 0\n' +
                      users) as broker:
-            bob = stays(broker, "bob", "device")
-            bob.exchange(subscribe(1, ("bobs/#", 2)), suback(1, 2))
+            bob = stays(broker, "bob", "device").subscribe(("bobs/#", 2))
             bob.exchange(publish("half", "done", 2, 9), pubrec(9, 0x10))
             leave(bob)
             sends(broker.user("bob", "other"), "bobs/a", 0, b"secret")

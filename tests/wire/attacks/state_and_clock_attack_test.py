@@ -14,7 +14,7 @@ from tests.wire.messages import leave
 from tests.wire.retained.helpers import retain
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, connect, disconnect, prop, puback, publish,
-                                   suback, subscribe, unhex)
+                                   subscribe, unhex)
 
 NEVER = 0xFFFFFFFF
 
@@ -91,8 +91,7 @@ def test_34_sessions_last_as_long_as_is_allowed():
         equal(stays(broker, "asks").connack.properties[0x11], 2)
         names = [f"short{i}" for i in range(200)]
         leave_sessions(broker, names, NEVER)
-        old = broker.client("old", 4, clean=False)
-        old.exchange(subscribe(1, ("mine/old", 1), version=4), suback(1, 1, version=4))
+        old = broker.client("old", 4, clean=False).subscribe(("mine/old", 1))
         leave(old)
         publisher = broker.client()
         for name in (names[0], names[-1], "old"):

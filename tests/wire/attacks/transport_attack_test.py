@@ -93,8 +93,7 @@ def test_36_requests_that_stop():
     with Listening('protocol = "ws"\n', rest=IMPATIENT) as broker:
         def client():
             new = WebClient(broker.ports[WS])
-            new.send(connect("punctual"))
-            equal(new.next().reason, 0, "CONNACK")
+            equal(new.ask(connect("punctual")).reason, 0, "CONNACK")
             return new
         start = b"GET / HTTP/1.1\r\nCookie: " + b"x" * 10_000
         crowd_is_sent_away(broker, broker.ports[WS], start, client)
@@ -109,8 +108,7 @@ def test_36_frames_that_promise_much_and_pings():
         greedy.send_raw(b"\x82\xff" + struct.pack(">Q", 1 << 40) + bytes(4) + connect("greedy"))
         equal(greedy.next().reason, 0, "CONNACK")
         flood = WebClient(bystander)
-        flood.send(connect("flood"))
-        equal(flood.next().reason, 0, "CONNACK")
+        equal(flood.ask(connect("flood")).reason, 0, "CONNACK")
         flood.socket.settimeout(1)
         pings = frame(0x89, b"x" * 125) * 500
         try:
@@ -119,8 +117,7 @@ def test_36_frames_that_promise_much_and_pings():
         except (TimeoutError, ConnectionError):
             pass
         other = WebClient(bystander)
-        other.send(connect("other"))
-        equal(other.next().reason, 0, "CONNACK")
+        equal(other.ask(connect("other")).reason, 0, "CONNACK")
         serves(other)
 
 

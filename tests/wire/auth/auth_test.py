@@ -326,7 +326,7 @@ PayloadFormatValidationEnabled = false
         sends(red, "utf8", 0x10, b"\xff", properties=prop(1, 1))
         sends(blue, "utf8", 0x99, b"\xff", properties=prop(1, 1))
         red.exchange(subscribe(1, ("a", 2)), suback(1, 1))
-        blue.exchange(subscribe(1, ("a", 2)), suback(1, 2))
+        blue.subscribe(("a", 2))
         red.exchange(subscribe(2, "b", "c", "d"), suback(2, 0, 0, QUOTA))
         red.exchange(subscribe(3, "b", "c"), suback(3, 0, 0))
         red.exchange(subscribe(4, "d"), suback(4, QUOTA))
@@ -360,7 +360,7 @@ TotalSharedSubscriptions = 1
             broker.wait_for_log("OUT_OF_TENANT_RESOURCE.*three.*connections")
             three.close()
             quiet(broker.user("blue/bob"))
-            one.exchange(subscribe(1, "a", "b"), suback(1, 0, 0))
+            one.subscribe("a", "b")
             two.exchange(subscribe(1, "a", "b"), suback(1, 0, QUOTA))
             two.exchange(subscribe(2, "a"), suback(2, 0))  # again: not one more
             one.exchange(unsubscribe(2, "a"), unsuback(2, 0))
@@ -430,8 +430,7 @@ def test_an_unrestricted_listener_beside_an_acl_file():
                 return one
 
             persistent = {"clean": False, "properties": prop(0x11, 60)}
-            away = free("away", **persistent)
-            away.exchange(subscribe(1, ("#", 1)), suback(1, 1))
+            away = free("away", **persistent).subscribe(("#", 1))
             away.close()
             sends(guest, "other", NOT_AUTHORIZED)
             broker.refused(NOT_AUTHORIZED, None, client="away", **persistent)

@@ -131,8 +131,7 @@ def test_hashing_holds_up_nobody_and_its_queue_is_bounded():
             one.send(connect(f"c{number}", user_name="bob", password="sesame"))
         for _ in range(20):
             started = time.monotonic()
-            other.send(publish("t", b"x"))
-            equal(other.next().topic, "t")
+            equal(other.ask(publish("t", b"x")).topic, "t")
             check(time.monotonic() - started < 1, "the loop waits for a hash")
         results = [outcome(one, 60) for one in logins]
         check(set(results) <= {0, KEPT_OUT} and results.count(0) >= 3, f"outcomes: {results}")

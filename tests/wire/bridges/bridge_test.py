@@ -8,8 +8,7 @@ from tests.wire.bridges.ends import TOPICS, Mosquitto, Near, client, deliver, su
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, folder, have, main, memory, slow
 from tools.testbed import PATIENCE, Client, Cluster, Node, check, elapse, equal, free_ports, until
-from tools.testbed.packets import (connect, disconnect, prop, pubcomp, publish, pubrec, pubrel,
-                                   suback, subscribe)
+from tools.testbed.packets import connect, disconnect, prop, pubcomp, publish, pubrec, pubrel
 from tools.testbed.relay import Relay
 
 
@@ -86,8 +85,7 @@ def test_a_message_in_its_last_moment_still_expires_at_the_other_broker():
 def test_messages_wait_while_the_other_broker_is_down():
     with folder() as place, Mosquitto(place) as far, Near(place, far.port) as near:
         near.wait_until_up()
-        keeper = client(far.port, 4, "keeper", clean=False)
-        keeper.exchange(subscribe(1, ("sensors/#", 2), version=4), suback(1, 2, version=4))
+        keeper = client(far.port, 4, "keeper", clean=False).subscribe(("sensors/#", 2))
         keeper.send(disconnect(4))
         far.stop()
         near.wait_for_log("Bridge far: down: the other broker")
@@ -107,7 +105,7 @@ def test_messages_wait_while_the_node_is_down():
         with Near(place, far.port) as near:
             near.wait_until_up()
             keeper = client(near.port, 5, "keeper", properties=bytes.fromhex("1100000e10"))
-            keeper.exchange(subscribe(1, ("here/#", 2)), suback(1, 2))
+            keeper.subscribe(("here/#", 2))
         other = client(far.port)
         for number in range(50):
             deliver(other, "there/commands/x", str(number), 2)
@@ -250,8 +248,7 @@ def test_its_session_is_its_own():
         near.wait_until_up()
         for clean in (True, False):
             thief = Client(near.port)
-            thief.send(connect("$bridge/far", 5, clean))
-            equal(thief.next().reason, 0x85, "CONNACK")
+            equal(thief.ask(connect("$bridge/far", 5, clean)).reason, 0x85, "CONNACK")
 
 
 def publish_all(sender, topic, numbers, after=None):

@@ -83,8 +83,7 @@ def homie_devices_end_as_ready(broker):
     """The controller has a persistent session, so it also gets the wills of a broker that stops."""
     python = installed(BUILT, "homie", "bin", "python")
     with broker as (ports, restart):
-        controller = connected(ports[1], "controller", clean=False)
-        controller.exchange(subscribe(1, (STATES, 1), version=4), suback(1, 1, version=4))
+        controller = connected(ports[1], "controller", clean=False).subscribe((STATES, 1))
         with Server([python, os.path.join(SOURCES, "homie_devices.py"), str(ports[0]), *DEVICES]):
             read_states(controller, lambda states: states[-1] == "ready")
             leave(controller)

@@ -103,8 +103,7 @@ def test_zigbee2mqtt(broker):
         client = broker.client("mqttjs_12ab34cd", version, keep_alive=60,
                                will=("zigbee2mqtt/bridge/state", '{"state":"offline"}', 1, True,
                                      b""))
-        client.exchange(subscribe(1, "zigbee2mqtt/#", version=version),
-                        suback(1, 0, version=version))
+        client.subscribe("zigbee2mqtt/#")
         expiry = prop(0x02, 600) if version == 5 else b""
         for name in names:
             for topic, text in ((f"zigbee2mqtt/{name}", '{"linkquality":87}'),
@@ -202,8 +201,7 @@ def test_telegraf(broker):
         for turn in range(4):
             telegraf = broker.client("telegraf", version, clean=False, properties=expiry)
             if not telegraf.connack.present:
-                telegraf.exchange(subscribe(1, ("telegraf/+/cpu", 1), version=version),
-                                  suback(1, 1, version=version))
+                telegraf.subscribe(("telegraf/+/cpu", 1))
             broker.client("", 5).ask(publish("telegraf/host/cpu", str(turn), 1, 1))
             got = telegraf.next()
             equal(got.payload, str(turn).encode(), "the subscription is there, told or made")
@@ -225,7 +223,7 @@ def births(sequence, metrics):
 @BOTH
 def test_sparkplug(broker):
     host = broker.client("host", 4, will=("spBv1.0/STATE/host", '{"online":false}', 1, True, b""))
-    host.exchange(subscribe(1, ("spBv1.0/#", 1), version=4), suback(1, 1, version=4))
+    host.subscribe(("spBv1.0/#", 1))
     host.send(publish("spBv1.0/STATE/host", '{"online":true}', 1, 2, 4, retain=True))
     equal({host.next().type, host.next().type}, {3, 4})
     for session in range(3):  # bdSeq of the death is that of the birth

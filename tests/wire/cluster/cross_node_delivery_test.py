@@ -137,8 +137,7 @@ def test_what_a_dead_node_had_for_a_group_goes_to_other_members():
 def test_a_session_goes_on_at_another_node():
     with Cluster() as cluster:
         first = cluster.nodes[0].client("moves", clean=False, properties=KEPT)
-        first.send(subscribe(1, ("queue/#", 2)))
-        equal(first.next().type, 9, "SUBACK")
+        equal(first.ask(subscribe(1, ("queue/#", 2))).type, 9, "SUBACK")
         publisher = cluster.nodes[2].client()
         acked(publisher, "queue/1", "one", 2)
         got = first.next()

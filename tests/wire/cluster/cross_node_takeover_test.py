@@ -31,8 +31,7 @@ def test_one_of_three_that_connect_at_once_stays():
     """Its session is the old one, and it alone gets what comes."""
     with Cluster() as cluster:
         first = cluster.nodes[0].client("one", clean=False, properties=KEPT)
-        first.send(subscribe(1, ("queue", 1)))
-        equal(first.next().type, 9, "SUBACK")
+        equal(first.ask(subscribe(1, ("queue", 1))).type, 9, "SUBACK")
         publisher = cluster.nodes[0].client()
         for number in range(ROUNDS):
             at_once = [node.socket() for node in cluster.nodes]
@@ -40,8 +39,7 @@ def test_one_of_three_that_connect_at_once_stays():
                 client.send(connect("one", clean=False, properties=KEPT))
             until(lambda: sum(not is_over(client) for client in at_once) == 1, "one stays")
             stays = next(client for client in at_once if not is_over(client))
-            publisher.send(publish("queue", str(number), 1, 1))
-            equal(publisher.next().type, 4, "PUBACK")
+            equal(publisher.ask(publish("queue", str(number), 1, 1)).type, 4, "PUBACK")
             got = stays.next()
             equal((got.type, got.payload), (PUBLISH, str(number).encode()), "the next message")
             stays.send(puback(got.packet_id))
@@ -105,12 +103,10 @@ def test_qos_2_goes_on_at_another_node():
         publisher = cluster.nodes[1].client()
         mover = Mover(chance)
         client = cluster.nodes[0].client("moves", clean=False, properties=KEPT)
-        client.send(subscribe(1, ("queue", 2)))
-        equal(client.next().type, 9, "SUBACK")
+        equal(client.ask(subscribe(1, ("queue", 2))).type, 9, "SUBACK")
         for number in range(1, MOVES + 1):
             mover.publish(client)
-            publisher.send(publish("queue", str(number), 2, number))
-            equal(publisher.next().type, PUBREC)
+            equal(publisher.ask(publish("queue", str(number), 2, number)).type, PUBREC)
             publisher.exchange(pubrel(number), pubcomp(number))
             mover.serve(client, chance.randint(1, 3))
             client.close()

@@ -5,8 +5,7 @@ import time
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.sessions.helpers import durable, send
 from tools.testbed import READY, Cluster, Node, ask, check, ctl, elapse, equal, until
-from tools.testbed.packets import (PINGREQ, PINGRESP, Packet, connect, puback, publish, suback,
-                                   subscribe)
+from tools.testbed.packets import PINGREQ, PINGRESP, Packet, connect, puback, publish
 
 VERSIONS = (3, 4, 5)
 ELSEWHERE = 0x9C  # use another server
@@ -54,8 +53,7 @@ def check_sessions_go_on(cluster):
     for version in VERSIONS:
         will = (f"will/{version}", "gone", 1, True, b"")
         client = durable(second, f"kept {version}", version, present=0, will=will)
-        client.exchange(subscribe(1, (f"for/{version}", 1), version=version),
-                        suback(1, 1, version=version))
+        client.subscribe((f"for/{version}", 1))
         clients += [client, second.client(f"clean {version}", version, will=will)]
     done = ctl(cluster.data(0), "drain", "node2")
     check("node2 takes no new clients, and asks 100" in done, done)
@@ -77,8 +75,7 @@ def check_sessions_go_on(cluster):
 def check_nothing_is_lost_meanwhile(cluster):
     """A subscriber is sent away from the third node while messages come."""
     first, third = cluster.nodes[0], cluster.nodes[2]
-    reader = durable(third, "reader", present=0)
-    reader.exchange(subscribe(1, ("stream", 1)), suback(1, 1))
+    reader = durable(third, "reader", present=0).subscribe(("stream", 1))
     publisher, got = first.client(), set()
 
     def take():

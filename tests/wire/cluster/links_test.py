@@ -31,8 +31,7 @@ def test_a_broken_link_between_two_nodes():
     with Nodes() as nodes:
         clients = [node.client(f"c{number}") for number, node in enumerate(nodes.cluster.nodes)]
         for number, client in enumerate(clients):
-            client.send(subscribe(1, (f"to/{number}", 1)))
-            equal(client.next().type, 9, "SUBACK")
+            equal(client.ask(subscribe(1, (f"to/{number}", 1))).type, 9, "SUBACK")
         for a, b in ((0, 1), (1, 2), (2, 0)):
             nodes.hold([(a, b), (b, a)], True)
             slowest, deadline = 0, time.monotonic() + 9
@@ -100,8 +99,7 @@ def test_a_client_that_leaves_a_node_without_the_others_leaves_its_will():
     with Nodes() as nodes:
         first, second = nodes.cluster.nodes[:2]
         watcher = first.client("watcher", clean=False, properties=KEPT)
-        watcher.send(subscribe(1, ("gone", 1)))
-        equal(watcher.next().type, 9, "SUBACK")
+        equal(watcher.ask(subscribe(1, ("gone", 1))).type, 9, "SUBACK")
         stays = second.client("stays")
         leaves = second.client("leaves", will=("gone", "now", 1, False, b""))
         nodes.hold(nodes.links.between, True)

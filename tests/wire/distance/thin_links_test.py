@@ -10,7 +10,7 @@ from tests.wire.messages import take_one
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import PATIENCE, Server, check, elapse, equal, until
 from tools.testbed.network import Network
-from tools.testbed.packets import puback, publish, suback, subscribe
+from tools.testbed.packets import puback, publish
 from tools.testbed.sites import LoneNode
 
 # Time runs 12 times as fast as for a reader with 75 messages a second and a keep-alive of 60 s.
@@ -125,8 +125,7 @@ def slow_reader_loses_nothing(**session):
     """The burst exceeds all write buffers, and takes longer than publishers wait for QoS 0."""
     with Network(2) as network, LoneNode(network.hosts[0]) as node:
         network.all().set(round_trip_ms=30, rate_kbit=8000)
-        reader = node.seen_from(network.hosts[1]).client("slow", **session)
-        reader.exchange(subscribe(1, ("burst", 1)), suback(1, 1))
+        reader = node.seen_from(network.hosts[1]).client("slow", **session).subscribe(("burst", 1))
         payloads = numbered(500, 10_000)
         with futures.ThreadPoolExecutor() as threads:
             stored = threads.submit(store, node.client(), "burst", payloads)

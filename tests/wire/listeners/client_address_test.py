@@ -22,8 +22,7 @@ def comes(broker, headers, reason, address, proxy_header=None):
     if proxy_header:
         below.send(proxy_header)
     client = WebClient(broker.port, below, "".join(f"{line}\r\n" for line in headers))
-    client.send(connect(name))
-    equal(client.next().reason, reason, f"CONNACK after {headers}")
+    equal(client.ask(connect(name)).reason, reason, f"CONNACK after {headers}")
     broker.wait_for_log(rf"Client {name} \[{address}:" if reason else f"{address}:.* as {name} ")
 
 

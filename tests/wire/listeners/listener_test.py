@@ -271,8 +271,7 @@ def test_unix_socket():
             client.socket = socket.socket(socket.AF_UNIX)
             client.socket.settimeout(10)
             client.socket.connect(path)
-            client.send(connect("local"))
-            equal(client.next().reason, 0, "CONNACK")
+            equal(client.ask(connect("local")).reason, 0, "CONNACK")
             serves(client)
             return client
         client = login()
@@ -302,8 +301,7 @@ def test_websocket():
         with Listening('protocol = "ws"\n', wss) as broker:
             over = TlsClient(broker.ports[WSS], authority)
             for client in (WebClient(broker.ports[WS]), WebClient(broker.ports[WSS], over)):
-                client.send(connect("web"))
-                equal(client.next().reason, 0, "CONNACK")
+                equal(client.ask(connect("web")).reason, 0, "CONNACK")
                 serves(client)
                 packet = publish("own/cut", b"y" * 1000)
                 client.send_raw(frame(0x02, packet[:7]) + frame(0x89, b"ping") +

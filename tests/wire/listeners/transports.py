@@ -5,7 +5,7 @@ import ssl
 import struct
 
 from tools.testbed import Client, Configured, check, equal, until
-from tools.testbed.packets import connect, publish, suback, subscribe
+from tools.testbed.packets import connect, publish
 
 TLS, WS, WSS = "MQTT over TLS", "MQTT over WebSocket", "MQTT over WebSocket and TLS"
 
@@ -49,7 +49,7 @@ def tls_listener(authority, extra="", protocol="tls", name="localhost", **option
 
 def serves(client):
     """Messages go both ways, small and large."""
-    client.exchange(subscribe(1, "own/#"), suback(1, 0))
+    client.subscribe("own/#")
     for size in (1, 20_000, 300_000):
         packet = publish("own/topic", b"x" * size)
         client.send(packet)

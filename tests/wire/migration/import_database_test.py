@@ -107,8 +107,7 @@ def use_mosquitto(site, retained, sessions, each):
         client.close()
         due[f"device{i}"] = []
     five = Client(port)
-    five.send(connect("publisher", user_name="alice", password=USERS["alice"]))
-    equal(five.next().reason, 0)
+    equal(five.ask(connect("publisher", user_name="alice", password=USERS["alice"])).reason, 0)
     fill(five, [(f"r/{i}", str(i).encode(), {"retain": True, "properties": user("n", str(i))})
                 for i in range(retained)])
     messages = []
@@ -157,8 +156,7 @@ def use_skald(site, retained, due):
         equal(take(client, len(messages)), messages, name)
         leave(client)
     client = Client(port)
-    client.send(connect("reader", user_name="alice", password=USERS["alice"]))
-    equal(client.next().reason, 0)
+    equal(client.ask(connect("reader", user_name="alice", password=USERS["alice"])).reason, 0)
     client.send(subscribe(1, ("r/#", 1)))
     equal(client.receive(), suback(1, 1))
     values = dict(take(client, retained))
@@ -166,8 +164,7 @@ def use_skald(site, retained, due):
     # The old subscriptions serve new messages, and nothing of the queues comes again.
     name = next(iter(due))
     back = join(port, name)
-    client.send(publish("q/0/new", b"new", 1, 1))
-    equal(client.next().type, 4)
+    equal(client.ask(publish("q/0/new", b"new", 1, 1)).type, 4)
     equal(take(back, 1), [("q/0/new", b"new")])
     back.close()
 
@@ -263,8 +260,7 @@ def test_into_a_node_that_serves():
             clean.send(connect("device2", 4, user_name="alice", password=USERS["alice"]))
             equal(clean.next().reason, 0)
             writer = join(port, "writer")
-            writer.send(publish("r/7", b"newer", 1, 1, version=4, retain=True))
-            equal(writer.next().type, 4)
+            equal(writer.ask(publish("r/7", b"newer", 1, 1, version=4, retain=True)).type, 4)
             code, said = convert_state(site)
             equal(code, 0, said)
             check("19 retained messages, 2 sessions with 4 subscriptions and 16 queued messages"
