@@ -220,7 +220,7 @@ def test_sigterm_under_load():
     broker = Node(2)
     stuck = broker.socket(4, receive_buffer=4096)
     stuck.exchange(connect("stuck", 4), "20 02 00 00")
-    stuck.exchange(subscribe(1, "load", version=4), suback(1, 0, version=4))
+    stuck.subscribe("load")
     publisher = broker.client("", 4)
     packet = publish("load", b"x" * 50_000, version=4)
     sent = 0

@@ -213,8 +213,7 @@ def test_metrics_of_the_process_and_the_name():
 def test_load_counts_from_a_tenants_first_message():
     with two_tenants(env={"admin.sys_interval_s": 2}) as broker:
         watcher = user(broker, "red/u", "w")
-        watcher.send(subscribe(1, "$SYS/broker/uptime"))
-        equal(watcher.next().codes, [0])
+        equal(watcher.ask(subscribe(1, "$SYS/broker/uptime")).codes, [0])
         values_of(watcher, lambda got: len(got) == 1)  # the node's first interval has begun
         blue = broker.socket()
         blue.send(connect("b", 5, user_name="blue/u", password="sesame")

@@ -147,9 +147,7 @@ def test_publish_and_disconnect(broker):
             for kept in (True, False):
                 clear(broker, "parted")
                 clear(broker, "parted reader")
-                reader = durable(broker, "parted reader", version)
-                reader.exchange(subscribe(1, ("parted/#", 1), version=version),
-                                suback(1, 1, version=version))
+                reader = durable(broker, "parted reader", version).subscribe(("parted/#", 1))
                 leave(reader)
                 live = broker.subscriber(("parted/#", 0), version=version)
                 will = ("parted/will", "will", 1, False, b"")
@@ -175,9 +173,7 @@ def test_last_words_and_kill():
     with Lasting("[mqtt]\nallow_anonymous = true\n") as broker:
         for version in VERSIONS:
             name = f"killed {version}"
-            client = durable(broker, name, version)
-            client.exchange(subscribe(1, ("killed/old", 1), version=version),
-                            suback(1, 1, version=version))
+            client = durable(broker, name, version).subscribe(("killed/old", 1))
             client.send(subscribe(1, ("killed/new", 1), ("$share/k/killed/s", 1), version=version),
                         unsubscribe(2, "killed/old", version=version),
                         publish("killed/kept", f"by {version}", 2, 3, version, retain=True),

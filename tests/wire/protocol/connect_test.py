@@ -142,7 +142,7 @@ def test_clean_start_is_told_no_session(broker):
         for _ in range(2):
             client = broker.client("clean", version)
             equal(client.connack.present, 0, "[MQTT-3.2.2-2]")
-            client.exchange(subscribe(1, "x", version=version), suback(1, 0, version=version))
+            client.subscribe("x")
 
 
 def test_nobody_asks_for_authentication(broker):

@@ -63,7 +63,7 @@ def test_connects_of_clients_in_the_field(broker):
         connack = client.next()
         equal((connack.type, connack.reason), (2, 0), what)
         topic = f"field/{version}"
-        client.exchange(subscribe(1, (topic, 1), version=version), suback(1, 1, version=version))
+        client.subscribe((topic, 1))
         client.send(publish(topic, what, 1, 1, version))
         got = sorted([client.next(), client.next()], key=lambda packet: packet.type)
         equal([p.type for p in got], [3, 4], what)
@@ -89,7 +89,7 @@ def test_an_assigned_id_has_a_session_like_any_other(broker):
     name = client.connack.properties[0x12].decode()
     check(0x11 not in client.connack.properties, "an expiry that is granted goes without saying")
     equal(client.connack.present, 0)
-    client.exchange(subscribe(1, ("assigned", 1)), suback(1, 1))
+    client.subscribe(("assigned", 1))
     leave(client)
     broker.client().exchange(publish("assigned", "waits", 1, 1), puback(1))
     client = broker.client(name, 5, clean=False, properties=lasting)
@@ -153,8 +153,7 @@ def test_topic_aliases_of_many_clients(broker):
     """The client's maximum is its own, up to 65,535, and the broker's use of it ends with the
     connection."""
     for maximum in (0, 1, 65535):
-        client = broker.client("aliases", 5, properties=prop(0x22, maximum))
-        client.exchange(subscribe(1, "al/#"), suback(1, 0))
+        client = broker.client("aliases", 5, properties=prop(0x22, maximum)).subscribe("al/#")
         publisher = broker.client()
         known = {}
         for i in range(60):
@@ -178,8 +177,7 @@ def test_properties_of_subscribe_and_unsubscribe(broker):
     got = sorted([client.next(), client.next()], key=lambda packet: packet.type)
     equal(got[0].properties, {0x0B: [5], 0x26: [(b"k", b"v")] * 3})
     client.send(frame(0x40, u16(got[0].packet_id) + b"\0" + block(more)))
-    client.send(frame(0xA2, u16(3) + block(more) + string("props")))
-    equal(client.next().codes, [0])
+    equal(client.ask(frame(0xA2, u16(3) + block(more) + string("props"))).codes, [0])
     client.exchange(PINGREQ, PINGRESP)
     client.send(frame(0xE0, b"\0" + block(more + prop(0x11, 0))))
     client.expect_end()

@@ -4,8 +4,8 @@ import sys
 from tests.wire.harness import OWN, brokers, folder, main
 from tests.wire.messages import leave
 from tools.testbed import Node, equal
-from tools.testbed.packets import (connect, disconnect, prop, puback, publish, suback, subscribe,
-                                   unsuback, unsubscribe)
+from tools.testbed.packets import (connect, disconnect, prop, puback, publish, subscribe, unsuback,
+                                   unsubscribe)
 
 BOTH = brokers(1, 2)
 FILTERS = ("{}", "$share/g/{}")
@@ -61,8 +61,7 @@ def test_subscribe_behind_a_retained_publish(broker):
 
 @BOTH
 def test_unsubscribe_behind_a_retained_publish(broker):
-    client = broker.client()
-    client.exchange(subscribe(1, "last"), suback(1, 0))
+    client = broker.client().subscribe("last")
     client.send(publish("last", "word", 0, retain=True), unsubscribe(2, "last"))
     equal(client.next().payload, b"word")
     client.expect(unsuback(2, 0))
@@ -95,8 +94,7 @@ def test_clean_start_ends_subscriptions():
             old.ask(subscribe(1, "old"))
             leave(old)
             new = broker.socket()
-            new.send(connect("same"))
-            equal(new.next().type, 2)
+            equal(new.ask(connect("same")).type, 2)
             sender.send(publish("old", str(i)))
             sender.exchange(publish("fence", "", 1, 1), puback(1, 0x10))
             new.ask(subscribe(2, "none"))
@@ -106,7 +104,7 @@ def test_clean_start_ends_subscriptions():
 def in_order(broker, rounds):
     """A lamp whose session is kept is switched on at QoS 1 and off at QoS 0."""
     lamp, switch = broker.client("lamp", **kept(5)), broker.client("switch")
-    lamp.exchange(subscribe(1, ("lamp", 1)), suback(1, 1))
+    lamp.subscribe(("lamp", 1))
     for burst in (1, 20):
         for i in range(rounds):
             wanted = [f"{how} {i}.{k}" for k in range(burst) for how in ("on", "off")]
@@ -123,7 +121,7 @@ def in_order(broker, rounds):
 def test_a_publish_behind_an_unsubscribe_does_not_come_back(broker):
     for number, options in enumerate(({}, kept(5))):
         client = broker.client(f"no-echo-{number}", 5, **options)
-        client.exchange(subscribe(1, ("echo", 1), ("echo/end", 1)), suback(1, 1, 1))
+        client.subscribe(("echo", 1), ("echo/end", 1))
         client.send(unsubscribe(2, "echo"), publish("echo", "", 1, 3),
                     publish("echo/end", "", 1, 4))
         equal(others(client, 1)[0].topic, "echo/end")

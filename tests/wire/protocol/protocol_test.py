@@ -105,7 +105,7 @@ def test_connect_bridge_bit(broker):
     """Level 0x84: no local and retain as published, whatever the SUBSCRIBE says."""
     bridge = broker.socket(4)
     bridge.exchange(connect("bridge", 4, level=0x84), "20 02 00 00")
-    bridge.exchange(subscribe(1, ("bridge/#", 1), version=4), suback(1, 1, version=4))
+    bridge.subscribe(("bridge/#", 1))
     bridge.exchange(publish("bridge/own", "own", 1, 5, 4), puback(5))
     other = broker.client("bridged", 4)
     other.exchange(publish("bridge/other", "x", 1, 6, 4, retain=True), puback(6))
@@ -421,8 +421,7 @@ def test_topic_aliases_of_a_client(broker):
 @BOTH
 def test_topic_aliases_towards_a_client(broker):
     receiver = broker.subscriber("out/#", properties=b"")
-    aliased = broker.client("aliased", 5, properties=prop(0x22, 2))
-    aliased.exchange(subscribe(1, "out/#"), suback(1, 0))
+    aliased = broker.client("aliased", 5, properties=prop(0x22, 2)).subscribe("out/#")
     publisher = broker.client()
     names = ["out/a", "out/b", "out/c", "out/a", "out/b", "out/c", "out/a"]
     publisher.send(*(publish(name, name) for name in names))
@@ -444,8 +443,7 @@ def test_topic_aliases_towards_a_client(broker):
 @BOTH
 def test_maximum_packet_size_towards_a_client(broker):
     """What is larger is not sent, and the flow goes on; the limit itself is met exactly."""
-    small = broker.client("small", 5, properties=prop(0x27, 40))
-    small.exchange(subscribe(1, ("mps", 1)), suback(1, 1))
+    small = broker.client("small", 5, properties=prop(0x27, 40)).subscribe(("mps", 1))
     publisher = broker.client()
     fits = 40 - len(publish("mps", b"", 1, 1))
     for packet_id, size in ((1, fits + 1), (2, fits), (3, 5000), (4, fits - 1)):
@@ -477,8 +475,7 @@ def string_and_properties(topic):
 @BOTH
 def test_receive_maximum_of_a_client(broker):
     """No more than asked for are unacked; the others follow as acks come, in order."""
-    receiver = broker.client("window", 5, properties=prop(0x21, 3))
-    receiver.exchange(subscribe(1, ("win", 2)), suback(1, 2))
+    receiver = broker.client("window", 5, properties=prop(0x21, 3)).subscribe(("win", 2))
     publisher = broker.client()
     publisher.send(*(publish("win", str(i), 1 + i % 2, i) for i in range(1, 21)))
     for i in range(1, 21):

@@ -88,8 +88,7 @@ def test_after_pubcomp_the_identifier_is_new(broker):
 
 def test_identifiers_of_both_sides_are_apart(broker):
     """A client's own PUBLISH may use an id that the broker uses towards it."""
-    client = broker.client("apart", 5)
-    client.exchange(subscribe(1, ("apart", 1)), suback(1, 1))
+    client = broker.client("apart", 5).subscribe(("apart", 1))
     broker.client().ask(publish("apart", "first", 1, 9))
     got = client.next()
     client.exchange(publish("other/apart", "x", 2, got.packet_id), pubrec(got.packet_id, 0x10))
@@ -125,8 +124,7 @@ def test_nothing_is_sent_twice_on_a_live_connection(broker):
 def test_acks_of_the_wrong_kind_change_nothing(broker):
     """PUBACK for a QoS 2 message, PUBREC for a QoS 1 one, PUBCOMP too early: the flow goes on as
     its QoS wants [MQTT-4.3.2-3, 4.3.3-3, 5]."""
-    receiver = broker.client("kinds", 5, properties=prop(0x21, 2))
-    receiver.exchange(subscribe(1, ("kinds", 2)), suback(1, 2))
+    receiver = broker.client("kinds", 5, properties=prop(0x21, 2)).subscribe(("kinds", 2))
     publisher = broker.client()
     for qos, packet_id in ((1, 1), (2, 2), (1, 3)):
         publisher.ask(publish("kinds", str(packet_id), qos, packet_id))
@@ -137,8 +135,7 @@ def test_acks_of_the_wrong_kind_change_nothing(broker):
     receiver.exchange(PINGREQ, PINGRESP)  # the window is still full: no third message
     receiver.exchange(pubrec(two.packet_id), pubrel(two.packet_id))
     receiver.exchange(PINGREQ, PINGRESP)  # PUBREL is not acked: still full
-    receiver.send(pubcomp(two.packet_id))
-    equal(receiver.next().payload, b"3")
+    equal(receiver.ask(pubcomp(two.packet_id)).payload, b"3")
     receiver.send(puback(one.packet_id))
     receiver.exchange(PINGREQ, PINGRESP)
 
@@ -159,8 +156,7 @@ def test_negative_pubrec_of_the_broker_ends_the_flow(broker):
 def test_negative_acks_are_not_repeated(broker):
     """A PUBACK or PUBREC over 0x80 ends the sending: a place in the window is free, and the message
     does not come again [MQTT-4.4.0-2, 4.3.3-4]."""
-    receiver = broker.client("neg", 5, properties=prop(0x21, 1))
-    receiver.exchange(subscribe(1, ("neg/acks", 2)), suback(1, 2))
+    receiver = broker.client("neg", 5, properties=prop(0x21, 1)).subscribe(("neg/acks", 2))
     publisher = broker.client()
     for i in range(1, 21):
         qos = 1 + i % 2
@@ -198,8 +194,7 @@ def test_expiry_does_not_break_a_flow():
     """A QoS 2 message that expires while it is under way: both flows go to their ends
     [MQTT-4.3.3-7, 13]; what waited in the queue is not sent any more [MQTT-3.3.2-5]."""
     with Node(2) as broker:
-        receiver = broker.client("expiring", 5, properties=prop(0x21, 1))
-        receiver.exchange(subscribe(1, ("expires", 2)), suback(1, 2))
+        receiver = broker.client("expiring", 5, properties=prop(0x21, 1)).subscribe(("expires", 2))
         publisher = broker.client()
         for packet_id in (1, 2):
             publisher.exchange(publish("expires", str(packet_id), 2, packet_id,
@@ -221,8 +216,7 @@ def test_expiry_does_not_break_a_flow():
 def test_shut_window_stops_publishes_only(broker):
     """At Receive Maximum 1 with nothing acked: QoS 0 comes, subscriptions, pings and the client's
     own publishes are answered [MQTT-3.3.4-9, 10, 4.9.0-2, 3]."""
-    client = broker.client("shut", 5, properties=prop(0x21, 1))
-    client.exchange(subscribe(1, ("shut/#", 1)), suback(1, 1))
+    client = broker.client("shut", 5, properties=prop(0x21, 1)).subscribe(("shut/#", 1))
     other = broker.client()
     for packet_id in (1, 2, 3):
         other.ask(publish("shut/one", str(packet_id), 1, packet_id))

@@ -24,7 +24,7 @@ def test_replacing_loses_nothing(broker):
     for version in VERSIONS:
         topic = f"replaced/{version}"
         receiver, publisher = broker.client("", version), broker.client("", version)
-        receiver.exchange(subscribe(1, (topic, 1), version=version), suback(1, 1, version=version))
+        receiver.subscribe((topic, 1))
         for i in range(1, 101):
             publisher.send(*(publish(topic, str(20 * i + k), 1, 20 * (i - 1) + k + 1, version)
                              for k in range(20)))
@@ -51,8 +51,7 @@ def test_replacing_sends_what_is_retained_again(broker):
     for version in VERSIONS:
         client = broker.client("", version)
         for qos in (0, 1, 0):
-            client.exchange(subscribe(1, ("again/+", qos), version=version),
-                            suback(1, qos, version=version))
+            client.subscribe(("again/+", qos))
             got = client.next()
             equal((got.payload, got.retain, got.qos), (b"x", 1, qos))
             if qos:
@@ -166,8 +165,7 @@ def test_properties_go_through_unchanged(broker):
     sent = (prop(0x01, 1) + prop(0x03, "application/x;v=\u00e9") + user("b", "1") +
             prop(0x08, "answer/to/\u00e9") + user("a", "2") + prop(0x09, bytes(range(256))) +
             user("b", "1") + user("", ""))
-    client = broker.client("props", 5, properties=prop(0x21, 1))
-    client.exchange(subscribe(1, ("pr/+", 1)), suback(1, 1))
+    client = broker.client("props", 5, properties=prop(0x21, 1)).subscribe(("pr/+", 1))
     publisher = broker.client()
     for packet_id in (1, 2, 3):
         publisher.exchange(publish("pr/x", "x", 1, packet_id, properties=sent), puback(packet_id))
@@ -187,7 +185,7 @@ def test_subscription_identifiers_are_whose_they_are(broker):
     first, second, third = (broker.client(f"sid{i}", 5) for i in range(3))
     first.exchange(subscribe(1, "sid/#", properties=prop(0x0B, 1)), suback(1, 0))
     second.exchange(subscribe(1, "sid/#", properties=prop(0x0B, 268435455)), suback(1, 0))
-    third.exchange(subscribe(1, "sid/#"), suback(1, 0))
+    third.subscribe("sid/#")
     broker.client().send(publish("sid/x", "x"))
     first.expect(publish("sid/x", "x", properties=prop(0x0B, 1)))
     second.expect(publish("sid/x", "x", properties=prop(0x0B, 268435455)))

@@ -46,8 +46,7 @@ def test_many_are_delivered_completely():
             equal(len(topics), MANY, "QoS 0")
             silent(client)
             client.close()
-        client = broker.client("few", 5, properties=prop(0x21, 7))
-        client.exchange(subscribe(1, ("#", 1)), suback(1, 1))
+        client = broker.client("few", 5, properties=prop(0x21, 7)).subscribe(("#", 1))
         topics, waiting = set(), []
         while len(topics) < MANY:
             got = client.next()
@@ -67,8 +66,7 @@ def test_a_feed_that_waits_costs_nothing():
     """A client that does not ack: the broker sleeps."""
     with Node(1) as broker:
         retain_many(broker.client("p", 5), "wait", 100)
-        client = broker.client("lazy", 5, properties=prop(0x21, 3))
-        client.exchange(subscribe(1, ("#", 1)), suback(1, 1))
+        client = broker.client("lazy", 5, properties=prop(0x21, 3)).subscribe(("#", 1))
         first = [client.next() for _ in range(3)]
         before = cpu_ticks(broker)
         elapse(1.5)
@@ -87,8 +85,7 @@ def test_live_messages_during_a_feed():
         publisher = broker.client("p", 5)
         count = 200
         retain_many(publisher, "live", count, "old")
-        client = broker.client("c", 5, properties=prop(0x21, 5))
-        client.exchange(subscribe(1, ("live/#", 1)), suback(1, 1))
+        client = broker.client("c", 5, properties=prop(0x21, 5)).subscribe(("live/#", 1))
         held = [client.next() for _ in range(5)]
         for i in range(count):
             retain(publisher, f"live/{i}", "new" if i % 2 else "")
@@ -115,8 +112,7 @@ def test_delivered_live_is_not_fed_again():
         publisher = broker.client("p", 5)
         retain_many(publisher, "first", 10)
         retain(publisher, "second", "old")
-        client = broker.client("c", 5, properties=prop(0x21, 2))
-        client.exchange(subscribe(1, ("first/#", 1)), suback(1, 1))
+        client = broker.client("c", 5, properties=prop(0x21, 2)).subscribe(("first/#", 1))
         held = [client.next() for _ in range(2)]
         client.exchange(subscribe(2, ("second", 1)), suback(2, 1))
         retain(publisher, "second", "new")
@@ -139,7 +135,7 @@ def test_unsubscribe_cancels_a_feed():
         retain_many(publisher, "cancel", 50)
         retain(publisher, "other", "x")
         client = broker.client("c", 5, properties=prop(0x21, 2))
-        client.exchange(subscribe(1, ("cancel/#", 1), ("other", 1)), suback(1, 1, 1))
+        client.subscribe(("cancel/#", 1), ("other", 1))
         held = [client.next() for _ in range(2)]
         client.exchange(unsubscribe(2, "cancel/#"), unsuback(2, 0))
         client.send(*[puback(got.packet_id) for got in held])
@@ -195,9 +191,8 @@ def test_pings_of_a_client_that_is_fed():
         retain_many(broker.client("p", 5), "heavy", count, "x" * 1000)
         before = broker.memory()
         fed = broker.socket(5, receive_buffer=4096)
-        fed.send(connect("fed", 5))
-        equal(fed.next().type, 2, "CONNACK")
-        fed.exchange(subscribe(1, ("heavy/#", 0)), suback(1, 0))
+        equal(fed.ask(connect("fed", 5)).type, 2, "CONNACK")
+        fed.subscribe(("heavy/#", 0))
         elapse(0.3)
         grown = broker.memory() - before
         fed.send(PINGREQ)
@@ -286,8 +281,7 @@ def test_a_feed_beside_a_full_queue():
         publisher = broker.client("p", 5)
         for i in range(300):
             retain(publisher, f"mixed/{i}", "x", 0)
-        client = broker.client("c", 5, properties=prop(0x21, 1))
-        client.exchange(subscribe(1, ("busy", 1)), suback(1, 1))
+        client = broker.client("c", 5, properties=prop(0x21, 1)).subscribe(("busy", 1))
         publisher.send(*[publish("busy", str(i), 1, 1 + i) for i in range(11)])
         held = client.next()
         elapse(0.4)  # the client has become slow by now
@@ -317,8 +311,7 @@ def test_a_feed_that_was_cut_begins_again():
         publisher = broker.client("p", 5)
         retain_many(publisher, "cut", count)
         for cut in ("break", "takeover", "kill"):
-            client = broker.client(cut, 5, clean=False, properties=stays)
-            client.exchange(subscribe(1, ("cut/#", 1)), suback(1, 1))
+            client = broker.client(cut, 5, clean=False, properties=stays).subscribe(("cut/#", 1))
             seen = {client.next().topic for _ in range(4)}
             if cut == "break":
                 client.close()

@@ -123,7 +123,7 @@ def test_retain_handling(broker):
     # 3.1.1 always sends [MQTT-3.8.4-3].
     old = broker.client("old", 4)
     for _ in range(2):
-        old.exchange(subscribe(1, "handling", version=4), suback(1, 0, version=4))
+        old.subscribe("handling")
         old.expect(publish("handling", "x", version=4, retain=True))
     retain(publisher, "handling", "")
 
@@ -288,8 +288,7 @@ def test_retain_not_available():
         client.send(connect("w", 5, will=("w", "x", 0, True, b"")))
         client.expect_end(0x9A)
         old = broker.socket(4)
-        old.send(connect("w", 4, will=("w", "x", 0, True, b"")))
-        check(old.next().reason != 0, "refused")
+        check(old.ask(connect("w", 4, will=("w", "x", 0, True, b""))).reason != 0, "refused")
 
 
 @OWN

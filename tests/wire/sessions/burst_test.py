@@ -53,7 +53,7 @@ class Publisher(threading.Thread):
 
 def reader(broker, qos):
     client = broker.client("reader", 5, clean=False, properties=prop(0x11, 600) + prop(0x21, 50))
-    client.exchange(subscribe(1, ("burst", qos)), suback(1, qos))
+    client.subscribe(("burst", qos))
     return client
 
 
@@ -126,8 +126,7 @@ def test_burst_at_a_session_that_ends_with_its_connection():
     """From its own loop and from others."""
     for qos in (1, 2):
         with Node(3, env=LIMIT) as broker:
-            client = broker.client("reader", 5, properties=prop(0x21, 50))
-            client.exchange(subscribe(1, ("burst", qos)), suback(1, qos))
+            client = broker.client("reader", 5, properties=prop(0x21, 50)).subscribe(("burst", qos))
             got = take_from_twenty(broker, client, qos)
             equal(got, {i: list(range(COUNT // 20)) for i in range(20)}, "what came")
 
@@ -150,7 +149,7 @@ def test_burst_at_groups_of_sessions_that_end_with_their_connection():
                 except OSError:  # the case is over
                     return
             for client in readers:
-                client.exchange(subscribe(1, ("$share/g/burst", 1)), suback(1, 1))
+                client.subscribe(("$share/g/burst", 1))
                 threading.Thread(target=read, args=[client], daemon=True).start()
             publishers = [Publisher(broker, i, 1, COUNT // 20) for i in range(20)]
             for one in publishers:
@@ -168,7 +167,7 @@ def test_clients_that_publish_to_themselves():
         with Node(loops, env=LIMIT) as broker:
             clients = [broker.client(f"echo{i}", 5, **options) for i in range(2)]
             for client in clients:
-                client.exchange(subscribe(1, ("echo", 1)), suback(1, 1))
+                client.subscribe(("echo", 1))
             problems = []
 
             def talk(client, problems=problems):
@@ -198,8 +197,7 @@ def test_a_paused_publisher_gets_messages():
     with Seen(loops=1, env={**LIMIT, "mqtt.slow_receiver_timeout_ms": 60_000}) as broker:
         broker.client("stalled", 5, properties=prop(0x21, 1)).exchange(
             subscribe(1, ("burst", 1)), suback(1, 1))
-        paused = broker.client("paused", 5, properties=prop(0x21, 1))
-        paused.exchange(subscribe(1, ("commands", 1)), suback(1, 1))
+        paused = broker.client("paused", 5, properties=prop(0x21, 1)).subscribe(("commands", 1))
         paused.send(*(publish("burst", b"x" * 200, 1, i + 1) for i in range(600)))
         until(lambda: broker.metric('skald_received_bytes_total{tenant="default"}') > 100_000,
               "its input waits")
@@ -218,7 +216,7 @@ def test_one_write_to_stalled_readers_stays_within_the_share():
         for number in range(300):
             stalled = broker.socket(receive_buffer=2048)
             stalled.ask(connect(f"stalled{number}"))
-            stalled.exchange(subscribe(1, ("burst", 0)), suback(1, 0))
+            stalled.subscribe(("burst", 0))
         broker.client("sender").send(*[publish("burst", bytes(1500))] * count)
         until(lambda: broker.metric('skald_received_bytes_total{tenant="default"}') >= 1500 * count,
               "all has come")
@@ -245,7 +243,7 @@ def test_burst_at_a_group():
         with Node(2, env={**LIMIT, "mqtt.max_group_bytes": 16_384}) as broker:
             client = broker.client("reader", 5, clean=False,
                                    properties=prop(0x11, 600) + prop(0x21, 50))
-            client.exchange(subscribe(1, ("$share/g/burst", qos)), suback(1, qos))
+            client.subscribe(("$share/g/burst", qos))
             got = take_from_twenty(broker, client, qos)
             equal({i: sorted(those) for i, those in got.items()},
                   {i: list(range(COUNT // 20)) for i in range(20)}, "what came")

@@ -60,6 +60,5 @@ def session(node, name, *filters, **options):
 
 
 def away(broker, name="away"):
-    client = broker.client(name, 5, clean=False, properties=KEPT)
-    client.exchange(subscribe(1, ("large", 1)), suback(1, 1))
+    client = broker.client(name, 5, clean=False, properties=KEPT).subscribe(("large", 1))
     leave(client)

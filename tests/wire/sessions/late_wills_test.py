@@ -6,7 +6,7 @@ import time
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.messages import KEPT
 from tools.testbed import PATIENCE, Cluster, Node, Skip, equal
-from tools.testbed.packets import puback, publish, suback, subscribe
+from tools.testbed.packets import puback, publish
 
 TOPICS = [f"state/{kind}/{version}" for kind in ("empty", "new") for version in (4, 5)]
 GRACE = 30  # seconds for which a stop delays a will
@@ -24,7 +24,7 @@ def come_online(node, life):
 def watch(node):
     watcher = node.client("watcher", clean=False, properties=KEPT)
     if not watcher.connack.present:
-        watcher.exchange(subscribe(1, ("state/#", 1)), suback(1, 1))
+        watcher.subscribe(("state/#", 1))
     return watcher
 
 

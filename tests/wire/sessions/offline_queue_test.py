@@ -6,7 +6,7 @@ from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.messages import quiet, store
 from tests.wire.sessions.helpers import leaves, stays
 from tools.testbed import Node, check, equal, until
-from tools.testbed.packets import puback, publish, suback, subscribe
+from tools.testbed.packets import puback, publish
 
 
 def publish_all(client, topic, payload, count, window=1000):
@@ -43,8 +43,7 @@ def test_queues_of_clients_that_are_away_do_not_take_all_memory():
     with Seen(env={"node.queue_memory_bytes": limit}) as broker:
         for number in range(3):
             leaves(broker, f"away{number}", "#")
-        here = stays(broker, "here")
-        here.exchange(subscribe(1, ("t", 1)), suback(1, 1))
+        here = stays(broker, "here").subscribe(("t", 1))
         sender = broker.client()
         for number in range(1, 2001):  # 60 MB for those that are away
             sender.send(publish("t", b"x" * 10_000, 1, number))

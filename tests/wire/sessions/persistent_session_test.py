@@ -32,8 +32,7 @@ def test_clean_start_discards_everything(broker):
         clear(broker, "discards")
         watcher = broker.subscriber(f"discarded/out/{version}", version=version)
         client = durable(broker, "discards", version)
-        client.exchange(subscribe(1, ("discarded/+", 2), ("$share/d/discarded/s/x", 1),
-                                  version=version), suback(1, 2, 1, version=version))
+        client.subscribe(("discarded/+", 2), ("$share/d/discarded/s/x", 1))
         send(broker, "discarded/x", 1, "sent")
         send(broker, "discarded/x", 2, "received")
         sent, received = client.next(), client.next()
@@ -69,7 +68,7 @@ def test_replacing_a_kept_subscription_loses_nothing(broker):
         clear(broker, "replaces")
         topic = f"kept/replaced/{version}"
         receiver, publisher = durable(broker, "replaces", version), broker.client("", version)
-        receiver.exchange(subscribe(1, (topic, 1), version=version), suback(1, 1, version=version))
+        receiver.subscribe((topic, 1))
         for i in range(30):
             publisher.send(*(publish(topic, str(20 * i + k), 1, k + 1, version) for k in range(20)))
             receiver.send(subscribe(i + 1, (topic, 1 + i % 2), version=version))
@@ -178,8 +177,7 @@ def test_order_of_each_qos(broker):
         receivers = [broker.client("", version), durable(broker, "ordered", version)]
         later = durable(broker, "ordered later", version)
         for receiver in [*receivers, later]:
-            receiver.exchange(subscribe(1, (topic + "/+", 2), version=version),
-                              suback(1, 2, version=version))
+            receiver.subscribe((topic + "/+", 2))
         leave(later)
         publishers = [broker.client("", version), broker.client("", version),
                       durable(broker, f"orders {version}", version)]
@@ -219,8 +217,7 @@ def test_too_large_for_a_kept_session(broker):
     it, and does not come to a connection that would take it [MQTT-3.1.2-24, 25]."""
     clear(broker, "too large")
     narrow = prop(0x27, 60) + prop(0x21, 1)
-    client = durable(broker, "too large", properties=narrow)
-    client.exchange(subscribe(1, ("kept/size", 2)), suback(1, 2))
+    client = durable(broker, "too large", properties=narrow).subscribe(("kept/size", 2))
     for live in (True, False):
         if not live:
             leave(client)
@@ -234,8 +231,7 @@ def test_too_large_for_a_kept_session(broker):
     equal(waiting(client), [], "it was dropped for good")
     leave(client)
     # The same without a session, where each needs the place of the one before.
-    client = broker.client("", 5, properties=narrow)
-    client.exchange(subscribe(1, ("kept/size", 1)), suback(1, 1))
+    client = broker.client("", 5, properties=narrow).subscribe(("kept/size", 1))
     send(broker, "kept/size", 1, "x" * 100, "a", "x" * 100, "b", "x" * 5000)
     equal(waiting(client), ["a", "b"])
 
@@ -246,8 +242,7 @@ def test_what_was_sent_does_not_expire():
     """A PUBLISH that was sent is sent again after its expiry, with its identifier, and its flow
     goes to the end; one that was not sent is dropped [MQTT-4.3.3-7, 13, 3.3.2-5]."""
     with Node(2) as broker:
-        client = durable(broker, "expired", properties=prop(0x21, 2))
-        client.exchange(subscribe(1, ("kept/expires", 2)), suback(1, 2))
+        client = durable(broker, "expired", properties=prop(0x21, 2)).subscribe(("kept/expires", 2))
         publisher = broker.client()
         for packet_id, qos in ((1, 1), (2, 2), (3, 1)):
             publisher.ask(publish("kept/expires", str(packet_id), qos, packet_id,
@@ -271,8 +266,7 @@ def test_negative_acks_are_the_end(broker):
     """What was acked with 0x80 or more is not sent again on the next connection, and its place is
     free [MQTT-4.4.0-2, 4.3.3-4]."""
     clear(broker, "negative")
-    client = durable(broker, "negative", properties=prop(0x21, 2))
-    client.exchange(subscribe(1, ("kept/negative", 2)), suback(1, 2))
+    client = durable(broker, "negative", properties=prop(0x21, 2)).subscribe(("kept/negative", 2))
     for i in range(12):
         send(broker, "kept/negative", 1 + i % 2, str(i))
     for i in range(0, 12, 2):

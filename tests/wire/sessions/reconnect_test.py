@@ -9,7 +9,7 @@ from tests.wire.retained.helpers import retained_now
 from tests.wire.sessions.helpers import clear, durable, send
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import Client, Node, check, equal, until
-from tools.testbed.packets import connect, puback, publish, pubrel, suback, subscribe
+from tools.testbed.packets import connect, puback, publish, pubrel
 
 BOTH = brokers(1, 4)
 VERSIONS = (3, 4, 5)
@@ -126,8 +126,8 @@ def members(broker):
     clear(broker, "keeper")
     clear(broker, "leaver")
     keeper, leaver = durable(broker, "keeper"), durable(broker, "leaver")
-    keeper.exchange(subscribe(1, ("$share/g1/#", 1)), suback(1, 1))
-    leaver.exchange(subscribe(1, ("$share/g1/#", 0)), suback(1, 0))
+    keeper.subscribe(("$share/g1/#", 1))
+    leaver.subscribe(("$share/g1/#", 0))
     leave(keeper)
     return leaver
 
@@ -165,8 +165,7 @@ def test_group_and_kill(rounds=8, burst=60):
     [MQTT-4.3.3-2, 4.8.2-4]."""
     with Lasting("[mqtt]\nallow_anonymous = true\n") as broker:
         for i in range(2):
-            member = durable(broker, f"m{i}", 4)
-            member.exchange(subscribe(1, ("$share/q/work", 2), version=4), suback(1, 2, version=4))
+            member = durable(broker, f"m{i}", 4).subscribe(("$share/q/work", 2))
         for turn in range(rounds):
             publisher, received = durable(broker, "publisher", 4), set()
             jobs = {k: f"{turn}.{k}" for k in range(1, burst + 1)}

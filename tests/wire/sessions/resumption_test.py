@@ -22,8 +22,7 @@ def test_session_is_there_again(broker):
     """[MQTT-3.1.2-4..6, 3.2.2-2, 3.2.2-3, 3.1.2-23]"""
     for version in VERSIONS:
         clear(broker, "kept")
-        first = durable(broker, "kept", version, present=0)
-        first.exchange(subscribe(1, ("kept/+", 1), version=version), suback(1, 1, version=version))
+        first = durable(broker, "kept", version, present=0).subscribe(("kept/+", 1))
         for end in (leave, lambda c: c.reset()):
             end(first)
             first = durable(broker, "kept", version, present=1)
@@ -45,9 +44,7 @@ def test_messages_wait_for_the_client(broker):
     4.5.0-1]; QoS 0 is not kept."""
     for version in VERSIONS:
         clear(broker, "waits")
-        client = durable(broker, "waits", version)
-        client.exchange(subscribe(1, ("wait/#", 2), ("wait/+", 1), version=version),
-                        suback(1, 2, 1, version=version))
+        client = durable(broker, "waits", version).subscribe(("wait/#", 2), ("wait/+", 1))
         leave(client)
         send(broker, "wait/x", 0, "lost")
         wanted = []
@@ -73,8 +70,7 @@ def test_messages_wait_for_the_client(broker):
 @BOTH
 def test_session_moves_between_versions(broker):
     clear(broker, "moves")
-    client = durable(broker, "moves", 4)
-    client.exchange(subscribe(1, ("mv", 1), version=4), suback(1, 1, version=4))
+    client = durable(broker, "moves", 4).subscribe(("mv", 1))
     for version in (5, 3, 4, 5):
         leave(client)
         send(broker, "mv", 1, f"for {version}")
@@ -116,8 +112,7 @@ def test_unfinished_messages_are_sent_again(broker):
     came is PUBREL from then on [MQTT-3.3.1-1, 4.3.3-6, 4.4.0-1, 4.6.0-1]."""
     for version in VERSIONS:
         clear(broker, "again")
-        client = durable(broker, "again", version)
-        client.exchange(subscribe(1, ("ag", 2), version=version), suback(1, 2, version=version))
+        client = durable(broker, "again", version).subscribe(("ag", 2))
         for i in range(6):
             send(broker, "ag", 1 + i % 2, str(i))
         first = [client.next() for _ in range(6)]
@@ -198,8 +193,7 @@ def test_qos_2_repeated_on_a_connection_that_comes_at_once(broker):
     for i in range(60):
         version = VERSIONS[i % 3]
         live = broker.subscriber(f"hasty/{i}", version=4)
-        reader = durable(broker, "hasty reader", 4)
-        reader.exchange(subscribe(1, (f"hasty/{i}", 1), version=4), suback(1, 1, version=4))
+        reader = durable(broker, "hasty reader", 4).subscribe((f"hasty/{i}", 1))
         client = durable(broker, "hasty", version)
         client.exchange(publish(f"hasty/{i}", "once", 2, 5, version), pubrec(5))
         live.expect(publish(f"hasty/{i}", "once", version=4))
@@ -224,8 +218,7 @@ def test_qos_2_of_a_connection_that_broke_before_pubrec(broker):
     """What was accepted and is handed out when nobody is there is known when it comes again."""
     clear(broker, "broke")
     clear(broker, "reader")
-    reader = durable(broker, "reader", 4)
-    reader.exchange(subscribe(1, ("bk/#", 1), version=4), suback(1, 1, version=4))
+    reader = durable(broker, "reader", 4).subscribe(("bk/#", 1))
     leave(durable(broker, "broke", 4))
     for i in range(30):
         client = durable(broker, "broke", 4, present=1)
@@ -251,8 +244,7 @@ def test_qos_2_of_a_connection_that_broke_before_pubrec(broker):
 def test_identifiers_in_use_are_not_given_again(broker):
     """New messages after a return keep away from the ids that are still open [MQTT-2.2.1-4]."""
     clear(broker, "ids")
-    client = durable(broker, "ids", 4)
-    client.exchange(subscribe(1, ("ids/d", 1), version=4), suback(1, 1, version=4))
+    client = durable(broker, "ids", 4).subscribe(("ids/d", 1))
     send(broker, "ids/d", 1, *map(str, range(5)))
     held = {client.next().packet_id for _ in range(5)}
     client.reset()
@@ -270,8 +262,7 @@ def test_receive_maximum_holds_for_what_is_sent_again(broker):
     """Of the new connection, not of the old one [MQTT-4.9.0-1]; aliases start empty
     [MQTT-3.3.2-7]."""
     clear(broker, "narrow")
-    client = durable(broker, "narrow", properties=prop(0x22, 5))
-    client.exchange(subscribe(1, ("narrow/x", 1)), suback(1, 1))
+    client = durable(broker, "narrow", properties=prop(0x22, 5)).subscribe(("narrow/x", 1))
     send(broker, "narrow/x", 1, *map(str, range(10)))
     equal([client.next().payload for _ in range(10)], [str(i).encode() for i in range(10)])
     client.reset()
@@ -291,8 +282,7 @@ def test_takeover_of_a_session(broker):
     """The old connection is told, the new one has the session with all that was open."""
     for version in VERSIONS:
         clear(broker, "over")
-        old = durable(broker, "over", version)
-        old.exchange(subscribe(1, ("ov", 1), version=version), suback(1, 1, version=version))
+        old = durable(broker, "over", version).subscribe(("ov", 1))
         send(broker, "ov", 1, "a", "b")
         first = [old.next(), old.next()]
         new = durable(broker, "over", version, present=1)
@@ -314,8 +304,7 @@ def test_session_expires():
     with Node(2) as broker:
         def after(seconds, expiry, end):
             clear(broker, "short")
-            client = durable(broker, "short", expiry=expiry)
-            client.exchange(subscribe(1, ("sh", 1)), suback(1, 1))
+            client = durable(broker, "short", expiry=expiry).subscribe(("sh", 1))
             end(client)
             elapse(seconds)
             client = durable(broker, "short", expiry=expiry)
@@ -338,8 +327,7 @@ def test_session_expires():
 def test_messages_expire_in_the_queue():
     with Node(2) as broker:
         clear(broker, "late")
-        client = durable(broker, "late")
-        client.exchange(subscribe(1, ("late/x", 1)), suback(1, 1))
+        client = durable(broker, "late").subscribe(("late/x", 1))
         leave(client)
         publisher = broker.client()
         for text, expiry in (("short", 1), ("long", 100)):
@@ -392,8 +380,7 @@ def test_will_waits_for_its_delay():
 def test_shared_qos_2_is_finished_by_its_member(broker):
     """Once sent it waits for its client, and ends with its session [MQTT-4.8.2-4, 5]."""
     clear(broker, "member")
-    member = durable(broker, "member")
-    member.exchange(subscribe(1, ("$share/du/shd", 2)), suback(1, 2))
+    member = durable(broker, "member").subscribe(("$share/du/shd", 2))
     send(broker, "shd", 2, "hers")
     got = member.next()
     member.reset()

@@ -5,7 +5,7 @@ from tests.wire.admin.monitored import Seen
 from tests.wire.harness import OWN, main, slow
 from tests.wire.sessions.helpers import leaves, stays
 from tools.testbed import equal, until
-from tools.testbed.packets import puback, publish, suback, subscribe
+from tools.testbed.packets import puback, publish
 
 LARGE = b"x" * 20_000
 
@@ -73,9 +73,8 @@ def test_a_client_that_has_stalled_is_told():
     with Seen(env={"mqtt.max_inflight": 20}) as broker:
         kept, passing = stays(broker, "kept"), broker.client("passing")
         for one in (kept, passing):
-            one.exchange(subscribe(1, ("t/+", 1)), suback(1, 1))
-        member = broker.client("member")
-        member.exchange(subscribe(1, ("$share/g/t/1", 1)), suback(1, 1))
+            one.subscribe(("t/+", 1))
+        member = broker.client("member").subscribe(("$share/g/t/1", 1))
         sender = broker.client()
         for number in range(1, 31):
             sender.exchange(publish(f"t/{number}", LARGE, 1, number), puback(number))

@@ -146,8 +146,7 @@ def test_will_at_takeover(broker):
 def test_will_retained_flag_and_own_subscription(broker):
     """The will of a client does not reach its own subscription: the session is over."""
     watcher = broker.subscriber(("will/own", 8))
-    client = broker.client("own", 5, will=("will/own", "x", 0, False, b""))
-    client.exchange(subscribe(1, "will/own"), suback(1, 0))
+    client = broker.client("own", 5, will=("will/own", "x", 0, False, b"")).subscribe("will/own")
     client.reset()
     watcher.expect(publish("will/own", "x"))
 
@@ -165,7 +164,7 @@ def test_takeover_tells_the_old_connection(broker):
             connections.append(broker.client("taken", version))
             connections[-2].expect_end(0x8E)
         last = connections[-1]
-        last.exchange(subscribe(1, "taken/fence", version=version), suback(1, 0, version=version))
+        last.subscribe("taken/fence")
         other = broker.client("", version)
         other.send(publish("taken/x", version=version), publish("taken/fence", version=version))
         last.expect(publish("taken/fence", version=version))
@@ -355,7 +354,7 @@ def test_unsuback_is_a_promise_across_loops():
         publishers = [broker.client(f"p{i}", 5) for i in range(4)]
         subscriber = broker.client("s", 5)
         for i in range(200):
-            subscriber.exchange(subscribe(1, "stop"), suback(1, 0))
+            subscriber.subscribe("stop")
             subscriber.exchange(unsubscribe(2, "stop"), unsuback(2, 0))
             publishers[i % 4].ask(publish("stop", "", 1, 1))
             subscriber.exchange(PINGREQ, PINGRESP)
@@ -386,7 +385,7 @@ def test_ping_is_answered_ahead_of_a_backlog(broker):
     that has been begun; what the broker holds comes behind it."""
     slow = broker.socket(4, receive_buffer=4096)
     slow.exchange(connect("backlog", 4), "20 02 00 00")
-    slow.exchange(subscribe(1, "backlog", version=4), suback(1, 0, version=4))
+    slow.subscribe("backlog")
     # So many that each loop has one, which tells that the loop has done with a message.
     quick = [broker.subscriber("backlog", version=4) for _ in range(8)]
     publisher = broker.client("", 4)
@@ -432,7 +431,7 @@ def test_slow_reader_holds_others_up_for_a_bounded_time():
         with Node(loops, {"mqtt.slow_receiver_timeout_ms": 1000}) as broker:
             slow = broker.socket(4, receive_buffer=4096)
             slow.exchange(connect("slow", 4), "20 02 00 00")
-            slow.exchange(subscribe(1, "flood", version=4), suback(1, 0, version=4))
+            slow.subscribe("flood")
             quick = broker.subscriber("flood", version=4)
             bystander = broker.subscriber("calm", version=4)
             publisher = broker.client("", 4)
@@ -456,7 +455,7 @@ def test_slow_reader_gets_what_was_queued(broker):
     """A reader that was slow for less than the limit misses nothing."""
     slow = broker.socket(5, receive_buffer=4096)
     slow.ask(connect("later", 5))
-    slow.exchange(subscribe(1, ("later", 1)), suback(1, 1))
+    slow.subscribe(("later", 1))
     publisher = broker.client()
     payload = b"x" * 20_000
     out = [publish("later", str(i).encode() + b" " + payload, 1, i) for i in range(1, 101)]

@@ -9,7 +9,7 @@ from tests.wire.harness import OWN, folder, main, slow
 from tests.wire.messages import acked, leave
 from tools.testbed import Node, check, ctl, equal, skald
 from tools.testbed.damage import flip, hashes_of, largest, zero_end
-from tools.testbed.packets import publish, suback, subscribe
+from tools.testbed.packets import publish
 
 COUNT = 1500
 
@@ -17,8 +17,7 @@ COUNT = 1500
 def load(data, end, size=100):
     """Queued and retained messages, all acknowledged, by a node that then goes `end`."""
     broker = Node(env={"node.data_dir": data, "mqtt.max_queued_messages": 100_000})
-    keeper = broker.client("keeper", 4, clean=False)
-    keeper.exchange(subscribe(1, ("kept/#", 1), version=4), suback(1, 1, version=4))
+    keeper = broker.client("keeper", 4, clean=False).subscribe(("kept/#", 1))
     leave(keeper)
     writer = broker.client("writer", 4)
     for number in range(COUNT):

@@ -13,7 +13,7 @@ from tests.wire.harness import MB, OWN, main, memory, slow
 from tests.wire.messages import leave
 from tests.wire.storage.small_disk import SmallDisk
 from tools.testbed import Node, WireError, check, elapse, equal, until
-from tools.testbed.packets import PINGREQ, PINGRESP, connect, puback, publish, suback, subscribe
+from tools.testbed.packets import PINGREQ, PINGRESP, connect, puback, publish
 
 PAYLOAD = 16 << 10
 
@@ -25,8 +25,7 @@ def node(disk, reserve=0, **more):
 
 
 def offline_session(broker):
-    client = broker.client("keeper", 4, clean=False)
-    client.exchange(subscribe(1, ("kept/#", 1), version=4), suback(1, 1, version=4))
+    client = broker.client("keeper", 4, clean=False).subscribe(("kept/#", 1))
     leave(client)
 
 
@@ -61,7 +60,7 @@ def everything_is_there(broker, queue, retained, take=True):
     only the first of the queue are looked at, and stay."""
     reader = broker.client("retained-reader", 4)
     wanted, found = set(retained.acked), set()
-    reader.exchange(subscribe(1, ("ret/#", 1), version=4), suback(1, 1, version=4))
+    reader.subscribe(("ret/#", 1))
     while not wanted <= found:
         packet = reader.next()
         found.add(int(packet.topic.split("/")[1]))
@@ -203,7 +202,7 @@ def test_queue_makes_room():
         broker = node(disk, 128 * MB)
         offline_session(broker)
         heir = broker.client("heir", 4, clean=False)  # gets a clear, which keeps none from it
-        heir.exchange(subscribe(1, ("ret/+", 1), version=4), suback(1, 1, version=4))
+        heir.subscribe(("ret/+", 1))
         queue, retained = Writer(broker, "kept", False), Writer(broker, "ret", True)
         transient = broker.subscriber("transient", version=4)
         equal(list(fill_up(broker, queue, retained, transient).values()), [0x97, 0x97])

@@ -10,7 +10,7 @@ from tests.wire.admin.problem_scenes import Witness, send
 from tests.wire.harness import OWN, folder, main, slow
 from tests.wire.storage.small_disk import SmallDisk
 from tools.testbed import Node, check, ctl, equal, skald, until
-from tools.testbed.packets import prop, puback, publish, suback, subscribe
+from tools.testbed.packets import prop, puback, publish
 
 
 def schedule(place, more=""):
@@ -31,8 +31,7 @@ def metric(site, name):
 
 
 def fill(site):
-    away = site.node.client("away", properties=prop(0x11, 3600))
-    away.exchange(subscribe(1, ("news", 1)), suback(1, 1))
+    away = site.node.client("away", properties=prop(0x11, 3600)).subscribe(("news", 1))
     away.close()
     site.node.client().exchange(publish("news", b"kept", 1, 1, retain=True), puback(1))
 

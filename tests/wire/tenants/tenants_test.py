@@ -450,8 +450,7 @@ def test_bandwidth_of_a_client():
                         writer.send(PINGREQ)
                 equal(got, payloads)
                 took = time.monotonic() - started
-                writer.send(PINGREQ)
-                equal(writer.next().type, 13)
+                equal(writer.ask(PINGREQ).type, 13)
                 return took
             red, blue = takes("red"), takes("blue")
             # A second is saved up, and the last second's worth comes at its beginning.
