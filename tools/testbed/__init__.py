@@ -1,21 +1,21 @@
 """Real nodes, and clients for them: the base of every test, benchmark and tool in Python.
 
-    server.py    a server program in a process of its own: a node, Mosquitto, HAProxy
-    node.py      a node of Skald, and its configuration file
+    server.py      a server program in a process of its own: a node, Mosquitto, HAProxy
+    node.py        a node of Skald, and its configuration file
     configured.py  a node with a file that is given as text; endpoint.py is its HTTP port
-    cluster.py   several nodes that are one broker
-    commands.py  `skald ctl` and other short commands; fork_server.py makes them cheap
-    ports.py     ports that are reserved for them
-    links.py     a network between the nodes that can be disturbed; relay.py is one link of it
-    network.py   hosts with real TCP over links with delay, loss and a rate; forwarder.py routes
-    sites.py     nodes and clusters on such hosts
-    packets.py   the codec of MQTT
-    client.py    a blocking client
-    crowd.py     thousands of impatient devices
-    fleet.py     many persistent sessions that are away
-    debian.py    a fresh Debian in a folder
-    files.py     reads or writes a whole file
-    checks.py    expectations, and waits with a deadline
+    cluster.py     several nodes that are one broker
+    commands.py    `skald ctl` and other short commands; fork_server.py makes them cheap
+    ports.py       ports that are reserved for them
+    links.py       a network between the nodes that can be disturbed; relay.py is one link of it
+    network.py     hosts with real TCP over links with delay, loss and a rate; forwarder.py routes
+    sites.py       nodes and clusters on such hosts
+    packets.py     the codec of MQTT
+    client.py      a blocking client
+    crowd.py       thousands of impatient devices
+    fleet.py       many persistent sessions that are away
+    debian.py      a fresh Debian in a folder
+    files.py       reads or writes a whole file
+    checks.py      expectations, and waits with a deadline
 
 It needs nothing but the standard library. docs/internals/development.md says how its users are run.
 """

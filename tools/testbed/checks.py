@@ -32,7 +32,7 @@ def until(condition, what, patience=PATIENCE):
     while not (result := condition()):
         waited = time.monotonic() - began
         check(waited < patience, f"not within {patience} s: {what}")
-        time.sleep(min(0.01 + waited / 10, 0.15))  # many conditions start a process
+        time.sleep(min(0.01 + waited / 10, 0.15))  # many conditions run a command
     if waited > patience / 2:
         print(f"waited {waited:.0f} of {patience} s: {what}", file=sys.stderr)
     return result

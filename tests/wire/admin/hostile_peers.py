@@ -76,7 +76,7 @@ def flood(port, shapes, tls=(), threads=4):
 
 
 def besiege(broker, shapes, tls=()):
-    """The flood goes against the API of the node `broker`, an api_test.Served: operators get their
+    """The flood goes against the API of the node `broker`, which is a Served: operators get their
     answers, clients notice nothing, memory is bounded."""
     bystander = Bystander(broker)
     before, served, longest = broker.memory(), 0, 0.0

@@ -484,7 +484,7 @@ def test_events_of_limits_and_drops():
         blue.subscribe("$SYS/x")
         blue.exchange(subscribe(1, "$SYS/y"), suback(1, 0x97))
         broker.wait_for_log("OUT_OF_TENANT_RESOURCE tenant=blue client_id=b .*what=subscriptions")
-        red = user(broker, "red/u", "r").subscribe(("t", 1))
+        user(broker, "red/u", "r").subscribe(("t", 1))
         sender = user(broker, "red/u", "s")
         for number in range(1, 41):  # 20 are sent, 1 waits, and what came before its publisher did
             sender.exchange(publish("t", "x", 1, number), puback(number))

@@ -157,7 +157,7 @@ def test_minority():
 @OWN
 def test_too_large():
     with node() as (broker, data):
-        small = broker.client("small", properties=prop(0x27, 100)).subscribe("photo")
+        broker.client("small", properties=prop(0x27, 100)).subscribe("photo")
         with traced(data, "client", "small") as trace:
             sends(broker.client("writer"), "photo", b"x" * 200)
             trace.tells("dropped", "Maximum Packet Size", topic="photo", bytes=200)

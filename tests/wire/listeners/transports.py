@@ -1,6 +1,8 @@
 """Listeners and clients for TLS and WebSocket."""
 import base64
+import functools
 import os
+import pathlib
 import ssl
 import struct
 
@@ -20,16 +22,24 @@ class Listening(Configured):
         until(lambda: len(self.logged("listens on")) == len(listeners), "all listeners")
 
 
+@functools.cache
+def tls_context(files, _contents, tls12):
+    """A context is costly. The contents of its files are in the key, because cases replace them."""
+    context = ssl.create_default_context(cafile=files[0])
+    if files[1:]:
+        context.load_cert_chain(*files[1:])
+    if tls12:
+        context.maximum_version = ssl.TLSVersion.TLSv1_2
+    return context
+
+
 class TlsClient(Client):
     """A client over TLS; `own`: its certificate and key."""
 
     def __init__(self, port, authority, version=5, own=None, tls12=False, **options):
         super().__init__(port, version, **options)
-        context = ssl.create_default_context(cafile=authority.file)
-        if own:
-            context.load_cert_chain(*own)
-        if tls12:
-            context.maximum_version = ssl.TLSVersion.TLSv1_2
+        files = (authority.file, *(own or ()))
+        context = tls_context(files, tuple(pathlib.Path(one).read_bytes() for one in files), tls12)
         self.socket = context.wrap_socket(self.socket, server_hostname="localhost")
 
     def readable(self, seconds):

@@ -60,5 +60,4 @@ def session(node, name, *filters, **options):
 
 
 def away(broker, name="away"):
-    client = broker.client(name, 5, clean=False, properties=KEPT).subscribe(("large", 1))
-    leave(client)
+    leave(broker.client(name, 5, clean=False, properties=KEPT).subscribe(("large", 1)))
