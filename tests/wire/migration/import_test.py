@@ -9,7 +9,7 @@ from tests.wire.harness import OWN, Skip, folder, have, main, memory
 from tests.wire.listeners.transports import WebClient
 from tests.wire.migration.old_site import USERS, Mosquitto, Moved, Site, listening, run
 from tools.testbed import PATIENCE, Node, check, equal, read_file, until
-from tools.testbed.packets import connect, publish
+from tools.testbed.packets import connect, publish, suback, subscribe
 
 
 def alice(name="alice", password=None):
@@ -251,7 +251,7 @@ def test_websockets():
         page = WebClient(site.ports[1])
         page.send(connect("page", 4))
         equal(page.receive(), b"\x20\x02\0\0", "CONNACK")
-        page.subscribe("live")
+        page.exchange(subscribe(1, "live", version=4), suback(1, 0, version=4))
         check(site.pub(site.ports[0], topic="live", message="now"), "cannot publish")
         page.expect(publish("live", b"now", version=4))
         page.close()
