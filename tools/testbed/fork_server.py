@@ -39,7 +39,9 @@ def _can_fork(program):
 
 
 def _network():
-    return os.stat("/proc/thread-self/ns/net").st_ino
+    with contextlib.suppress(OSError):  # a chroot may have no /proc
+        return os.stat("/proc/thread-self/ns/net").st_ino
+    return None
 
 
 _HOME = _network()  # a thread that has entered another network must start its commands there
