@@ -56,8 +56,8 @@ READ_BY = {
     ("docs/guides/mosquitto.md", "sh"): "tests/wire/migration/import_database_test.py",
     ("docs/guides/proxies.md", "haproxy"): "tests/wire/listeners/proxies_test.py",
     ("docs/guides/proxies.md", "nginx"): "tests/wire/listeners/proxies_test.py",
-    ("docs/guides/queues.md", "python"): "tests/wire/admin/declared_queues_test.py",
-    ("docs/guides/queues.md", "js"): "tests/wire/admin/declared_queues_test.py",
+    ("docs/guides/queues.md", "python"): "tests/wire/admin/queues.py",
+    ("docs/guides/queues.md", "js"): "tests/wire/admin/queues.py",
     ("docs/guides/streams.md", "python"): "tests/wire/streams/replay_clients_test.py",
     ("docs/guides/streams.md", "js"): "tests/wire/streams/replay_clients_test.py",
 }
