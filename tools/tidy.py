@@ -6,6 +6,7 @@ a limit; exits with 1 when there is a complaint. Exceptions stand in EXCEPTIONS,
 """
 import collections
 import fnmatch
+import functools
 import graphlib
 import os
 import re
@@ -73,7 +74,7 @@ BANS = [
     Ban("timeout", r"\bconstexpr .*(\bk\w*(?<!Per)(Us|Ms|Ticks)(\[\w*\])? *[={][^;]*\b\d|"
         r"\b(chrono::\w+|timeval|Duration) k\w+)", ["actors/*"], OWN_TIMES,
         "a timeout of the cluster belongs in kv/timing.h"),
-    Ban("random", r"\b(random_device|mt19937|s?rand\(|default_random_engine|drand48)", CODE,
+    Ban("random", r"\b(random_device|mt19937|srand\(|rand\(|default_random_engine|drand48)", CODE,
         ["tools/*", "actors/*"], "use skald::Random (config/base/random.h), seeded by the caller"),
     Ban("environment", r"\bgetenv\b|\benviron\b", CODE,
         ["tools/*", "tests/*", "actors/process/shell_command.cc"],
@@ -113,7 +114,7 @@ RETIRED_WORDS = [
 ]
 # These are plain English, too: they are refused only in the names of C++.
 RETIRED_NAMES = [
-    ("(?<!half )life", "liveness epoch", []),
+    ("life(?<!half life)", "liveness epoch", []),
     ("wish(?:es|ed)?", "request", []),
     ("figures", "stats", []),
     ("plugs?", "client stream", []),
@@ -151,6 +152,7 @@ LISTED_FILE_LINES = 500
 MAX_FILE_LINES = 800
 SOURCES = (".h", ".cc", ".py", ".capnp")
 CITING = (".js", ".sh", ".toml", ".yaml", ".yml", ".service")  # these may cite documents, too
+MARKERS = ("FIXME", "TODO", "XXX")
 INDEX = "docs/README.md"
 MONTH = "(?:January|February|March|April|May|June|July|August|(?:Septem|Octo|Novem|Decem)ber)"
 DATE = re.compile(rf"\b(\d{{4}}-\d\d-\d\d|\d\d? {MONTH}|{MONTH} \d+)\b")
@@ -159,43 +161,59 @@ NOT_A_FUNCTION = re.compile(r"^(if|else|for|while|switch|do|try|catch|namespace|
 HASH_MAP = r"(?:std::unordered_(?:multi)?|absl::(?:flat|node)_hash_)(?:map|set)\b"
 
 
+@functools.cache
+def any_of(*patterns):
+    return re.compile("|".join(map(fnmatch.translate, patterns)))
+
+
 def matches(path, patterns):
-    return any(fnmatch.fnmatch(path, pattern) for pattern in patterns)
+    return bool(patterns and any_of(*patterns).match(path))
+
+
+def may_contain(pattern, text):
+    """Rules out most texts quickly. It ignores the word boundary before each alternative, because
+    a search skips ahead only if the pattern begins with a character."""
+    return re.search(pattern.removeprefix(r"\b").replace(r"|\b", "|"), text)
 
 
 def blanked(text):
     """The text with comments and the insides of literals as spaces; lines stay where they are."""
-    token = re.compile(r'//[^\n]*|/\*.*?\*/|R"(\w*)\(.*?\)\1"|(?<![\w])\'(?:\\.|[^\'\\\n])+\'|'
+    token = re.compile(r'//[^\n]*|/\*.*?\*/|R"(\w*)\(.*?\)\1"|\'(?<!\w.)(?:\\.|[^\'\\\n])+\'|'
                        r'#include "[^"\n]*"|"(?:\\.|[^"\\\n])*"', re.S)
 
     def blank(found):
         token_text = found.group(0)
         if token_text.startswith("#include"):
             return token_text
-        return re.sub(r"[^\n]", " ", token_text)
+        return "\n".join(" " * len(line) for line in token_text.split("\n"))
     return token.sub(blank, text)
 
 
-def functions(code):
+def function_name(head):
+    """None if the code before a brace is not the head of a function."""
+    # A lambda or an initialiser belongs to the function around it.
+    plain = re.sub(r"operator\W+\(|[=!<>]=", "(", head.split(") :")[0])
+    is_function = ("(" in plain and "=" not in re.sub(r"\([^()]*\)", "", plain)
+                   and "[" not in re.sub(r"\w\[|\[\[.*?\]\]", "", plain)
+                   and not NOT_A_FUNCTION.match(head))
+    name = re.search(r"(operator\W+|[\w~:]+)\s*\(", head)
+    return name.group(1) if is_function and name else None
+
+
+def functions(code, longer_than=0):
     """(name, first line, length in lines) of each function body in blanked code."""
     stack, head_start = [], 0
     for at in re.finditer(r"[{};]|^#.*$", code, re.M):
         if at.group() == "{":
-            head = code[head_start:at.start()]
-            stripped = re.sub(r"^\s*((public|private|protected):\s*)?", "", head)
-            first = head_start + len(head) - len(stripped)
-            # A lambda or an initialiser belongs to the function around it.
-            plain = re.sub(r"operator\W+\(|[=!<>]=", "(", stripped.split(") :")[0])
-            is_function = ("(" in plain and "=" not in re.sub(r"\([^()]*\)", "", plain)
-                           and "[" not in re.sub(r"\w\[|\[\[.*?\]\]", "", plain)
-                           and not NOT_A_FUNCTION.match(stripped))
-            name = re.search(r"(operator\W+|[\w~:]+)\s*\(", stripped)
-            stack.append((name.group(1) if is_function and name else None, first))
+            stack.append((head_start, at.start()))
         elif at.group() == "}" and stack:
-            name, first = stack.pop()
-            if name:
-                line = code.count("\n", 0, first) + 1
-                yield name, line, code.count("\n", first, at.start()) + 1
+            start, brace = stack.pop()
+            if code.count("\n", start, at.start()) >= longer_than:
+                head = re.sub(r"^\s*((public|private|protected):\s*)?", "", code[start:brace])
+                first = brace - len(head)
+                length = code.count("\n", first, at.start()) + 1
+                if length > longer_than and (name := function_name(head)):
+                    yield name, code.count("\n", 0, first) + 1, length
         head_start = at.end()
 
 
@@ -318,10 +336,11 @@ class Tidy:
 
     def shape(self, path):
         lines = self.files[path].splitlines()
+        has_marker = any(word in self.files[path] for word in MARKERS)
         for number, line in enumerate(lines, 1):
             if len(line) > MAX_COLUMNS:
                 self.complain("columns", path, number, f"{len(line)}, at most {MAX_COLUMNS}")
-            if re.search(r"\b(FIXME|TODO|XXX)\b", line):
+            if has_marker and re.search(rf"\b({'|'.join(MARKERS)})\b", line):
                 self.complain("marker", path, number, "do it, or say it in an issue")
         if len(lines) > MAX_FILE_LINES:
             self.complain("file-length", path, 1, f"{len(lines)} lines: find the second concept")
@@ -350,9 +369,10 @@ class Tidy:
         elif path.endswith(".h") and path not in self.included:
             self.complain("unreferenced", path, 1, "nothing includes it")
         elif path.endswith(".py"):
-            stem = re.escape(name[:-3])
-            if not any(re.search(rf"\b{stem}\b", text) for other, text in self.files.items()
-                       if other != path and not other.endswith((".h", ".cc"))):
+            stem = name[:-3]
+            if not any(stem in text and re.search(rf"\b{re.escape(stem)}\b", text)
+                       for other, text in self.files.items()
+                       if other != path and other not in self.code):
                 self.complain("unreferenced", path, 1, "no meson.build or script names it")
 
     def bans(self, path):
@@ -362,16 +382,17 @@ class Tidy:
             if path not in self.code and not ban.where[0].endswith(".py"):
                 continue  # about C++
             text = self.code.get(path, self.files[path])
-            if not re.search(ban.pattern, text):
+            if not may_contain(ban.pattern, text):
                 continue  # most files, and much faster than line by line
             for number, line in enumerate(text.splitlines(), 1):
                 if re.search(ban.pattern, line):
                     self.complain(ban.rule, path, number, ban.instead)
 
     def retired_words(self, path, text, retired):
-        words = re.sub(r"_|(?<=[a-z])(?=[A-Z])", " ", text).lower()
+        words = re.sub(r"[A-Z](?<=[a-z].)", lambda capital: " " + capital[0], text)
+        words = words.replace("_", " ").lower()
         for pattern, instead, but in retired:
-            if matches(path, but):
+            if matches(path, but) or not may_contain(pattern, words):
                 continue
             for found in re.finditer(rf"\b(?:{pattern})\b", words):
                 self.complain("retired-word", path, words.count("\n", 0, found.start()) + 1,
@@ -428,10 +449,9 @@ class Tidy:
                     self.complain("broker-order", path, line, f"{folder}/ must not know {other}/")
 
     def function_lengths(self, path):
-        for name, line, length in functions(self.code[path]):
-            if length > MAX_FUNCTION_LINES:
-                self.complain("function-length", path, line,
-                              f"{name} has {length} lines, at most {MAX_FUNCTION_LINES}")
+        for name, line, length in functions(self.code[path], MAX_FUNCTION_LINES):
+            self.complain("function-length", path, line,
+                          f"{name} has {length} lines, at most {MAX_FUNCTION_LINES}")
 
     def hash_iteration(self, path):
         if not matches(path, CORES):
