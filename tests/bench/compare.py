@@ -3,7 +3,6 @@
 Each run gets a fresh broker on one core and the load generator on another; runs of the brokers
 take turns. Stats are medians with the least and the most. Exits with 1 when a gate does not hold.
 """
-import argparse
 import json
 import os
 import resource
@@ -14,7 +13,7 @@ import tempfile
 import time
 
 from tests.bench import against, brokers, scenarios
-from tools.testbed import ROOT
+from tests.bench.options import old_build, option
 
 SKALD, MOSQUITTO, TWO_LOOPS = "skald", "mosquitto", brokers.TWO_LOOPS
 DISTURBED = 0.15  # of a core, by other processes
@@ -225,36 +224,29 @@ def checks(runs):
     return ", ".join(words)
 
 
-def arguments_of(argv):
-    parser = argparse.ArgumentParser(prog="./dev bench", description=__doc__,
-                                     formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--skald", default=os.path.join(ROOT, "build", "skald"))
-    parser.add_argument("--quick", action="store_true", help="one run of 3 s each")
-    parser.add_argument("--only", action="append", metavar="WORD",
-                        help="scenarios whose name holds it; also: connections, idle")
-    parser.add_argument("--runs", type=int, help="of each broker and scenario; 5")
-    parser.add_argument("--seconds", type=float, help="measured in each run; 4")
-    parser.add_argument("--two-loops", action="store_true",
-                        help="tells Skald with two loops beside one, on both cores")
-    parser.add_argument("--brokers", default="mosquitto,skald",
-                        help="also: plain, the trivial broker of the tests, for what the "
-                             "generator can reach")
-    parser.add_argument("--against", metavar="OLD_BINARY",
-                        help="an earlier build instead of the other brokers, run in turn with this "
-                             "one: exits with 1 when a row is more than 5 %% worse in two rounds")
-    parser.add_argument("--json", help="writes the stats of all runs")
-    options = parser.parse_args(argv)
+OPTIONS = [
+    option("--quick", False, "one run of 3 s each"),
+    option("--only", None, "scenarios whose name holds it; also: connections, idle",
+           action="append", metavar="WORD"),
+    option("--runs", None, "of each broker and scenario; 5", type=int),
+    option("--seconds", None, "measured in each run; 4", type=float),
+    option("--two-loops", False, "tells Skald with two loops beside one, on both cores"),
+    option("--brokers", "mosquitto,skald",
+           "also: plain, the trivial broker of the tests, for what the generator can reach"),
+    old_build("an earlier build instead of the other brokers, run in turn with this "
+              "one: exits with 1 when a row is more than 5 %% worse in two rounds"),
+    option("--json", None, "writes the stats of all runs"),
+]
+
+
+def main(options):
     options.runs = options.runs or (1 if options.quick else 5)
     options.seconds = options.seconds or (3 if options.quick else 4)
     options.warmup = 0.5
     options.brokers = options.brokers.split(",")
     if options.against:
         options.brokers = [against.OLD, against.NEW]
-    return options
-
-
-def main(argv):
-    bench = Bench(arguments_of(argv))
+    bench = Bench(options)
     for name in bench.options.brokers:
         if not bench.paths.get(name) or not os.path.exists(bench.paths[name]):
             print(f"{name}: not there ({bench.paths.get(name)})", file=sys.stderr)
@@ -283,7 +275,3 @@ def main(argv):
         print("all gates hold" if set(bench.options.brokers) >= {SKALD, MOSQUITTO}
               else "no gate was judged: that takes mosquitto and skald")
     return 1 if bench.failures else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main(sys.argv[1:]))

@@ -3,10 +3,8 @@
 All clients are connected, then their connections break, and all of them reconnect without waiting
 for each other. Tells how long it takes until every client has CONNACK, SUBACK and PUBACK, and what
 CPU time the broker needed for it. By hand:
-python3 -m tests.bench.fleet_returns [--clients 15000] [--runs 3] [--data]
+python3 -m tests.bench fleet_returns [--clients 15000] [--runs 3] [--data]
 """
-import argparse
-import os
 import select
 import socket
 import statistics
@@ -14,7 +12,7 @@ import struct
 import time
 
 from tests.bench import brokers
-from tools.testbed import ROOT
+from tests.bench.options import option
 from tools.testbed.packets import connect, puback, publish, suback, subscribe
 
 PUBACK, SUBACK_HEAD = puback(2), suback(1, *[1] * 5, version=4)[:4]
@@ -98,14 +96,15 @@ def storm(name, paths, options):
     return took, cpu
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--skald", default=os.path.join(ROOT, "build", "skald"))
-    parser.add_argument("--brokers", default="mosquitto,skald")
-    parser.add_argument("--clients", type=int, default=15_000)
-    parser.add_argument("--runs", type=int, default=3)
-    parser.add_argument("--data", action="store_true", help="both keep what they must on disk")
-    options = parser.parse_args()
+OPTIONS = [
+    option("--brokers", "mosquitto,skald"),
+    option("--clients", 15_000),
+    option("--runs", 3),
+    option("--data", False, "both keep what they must on disk"),
+]
+
+
+def main(options):
     brokers.raise_file_limit()
     paths = brokers.find_paths(options.skald)
     runs = {name: [] for name in options.brokers.split(",")}
@@ -115,7 +114,3 @@ def main():
     for name, results in runs.items():
         took, cpu = (statistics.median(values) for values in zip(*results))
         print(f"{name:<10} {options.clients:,} clients served in {took:.2f} s, {cpu:.2f} s of CPU")
-
-
-if __name__ == "__main__":
-    main()

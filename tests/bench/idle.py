@@ -1,17 +1,16 @@
 """What an idle cluster of three costs: CPU of each node by thread, wakes, and bytes between nodes.
 
-    python3 -m tests.bench.idle build/skald [--seconds 20]
+    python3 -m tests.bench idle [--seconds 20]
 
 Exits with 1 when a node needs more than 1 % of a core."""
-import argparse
 import collections
 import os
 import re
 import subprocess
-import sys
 import time
 
-from tools.testbed import Cluster, Node, until
+from tests.bench.options import option
+from tools.testbed import Cluster, until
 
 MOST_CPU = 0.01  # of a core, for each node
 SETTLE_S = 5  # stores stay awake for a while after the start, and flush once
@@ -36,12 +35,10 @@ def bytes_sent(pid):
     return sum(map(int, re.findall(rf"pid={pid},.* bytes_sent:(\d+)", sockets)))
 
 
-def main():
-    parser = argparse.ArgumentParser()
-    parser.add_argument("program")
-    parser.add_argument("--seconds", type=float, default=20)
-    arguments = parser.parse_args()
-    Node.program = os.path.abspath(arguments.program)
+OPTIONS = [option("--seconds", 20, type=float)]
+
+
+def main(options):
     worst = 0
     with Cluster(3) as cluster:
         until(cluster.has_placed_leaders, "the leaders are placed", 60)
@@ -49,7 +46,7 @@ def main():
         sent = [bytes_sent(node.pid) for node in cluster.nodes]
         before = [by_thread(node.pid) for node in cluster.nodes]
         begin = time.monotonic()
-        time.sleep(arguments.seconds)
+        time.sleep(options.seconds)
         seconds = time.monotonic() - begin
         for number, (node, was) in enumerate(zip(cluster.nodes, before), 1):
             now = by_thread(node.pid)
@@ -65,7 +62,3 @@ def main():
               *(round((bytes_sent(node.pid) - was) / seconds)
                 for node, was in zip(cluster.nodes, sent)))
     return 0 if worst <= MOST_CPU else 1
-
-
-if __name__ == "__main__":
-    sys.exit(main())

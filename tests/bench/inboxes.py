@@ -1,12 +1,11 @@
 """Queues of offline sessions: filled, drained in order with none lost, and the disk's space back.
 
-    python3 -m tests.bench.inboxes build/skald [--sessions 100] [--messages 10000] [--bytes 100]
+    python3 -m tests.bench inboxes [--sessions 100] [--messages 10000] [--bytes 100]
 
 Prints the fill rate, the drain rate by tenths of each queue (the last within 20 % of the first, or
 it fails), what the data directory takes before, full and a minute after, and how long a start with
 full queues takes. The clients are Python: rates are theirs when the node is faster.
 """
-import argparse
 import json
 import multiprocessing
 import os
@@ -16,6 +15,7 @@ import sys
 import tempfile
 import time
 
+from tests.bench.options import option
 from tools.testbed import Client, Node, check, equal
 from tools.testbed.packets import (PINGREQ, PINGRESP, PUBACK, Packet, connect, disconnect, puback,
                                    publish, suback, subscribe)
@@ -155,30 +155,31 @@ def joined(workers):
             sys.exit("a client failed")
 
 
-def main():
-    parser = argparse.ArgumentParser()
-    parser.add_argument("program")
-    parser.add_argument("--sessions", type=int, default=100)
-    parser.add_argument("--messages", type=int, default=10000)
-    parser.add_argument("--bytes", type=int, default=100)
-    parser.add_argument("--workers", type=int, default=2)
-    parser.add_argument("--folder", default=None)
-    arguments = parser.parse_args()
-    with tempfile.TemporaryDirectory(dir=arguments.folder, prefix="skald-queues-") as folder:
-        node = Timed(arguments.program, folder + "/data",
-                     {"mqtt.max_queued_messages": arguments.messages,
+OPTIONS = [
+    option("--sessions", 100),
+    option("--messages", 10000),
+    option("--bytes", 100),
+    option("--workers", 2),
+    option("--folder"),
+]
+
+
+def main(options):
+    with tempfile.TemporaryDirectory(dir=options.folder, prefix="skald-queues-") as folder:
+        node = Timed(options.skald, folder + "/data",
+                     {"mqtt.max_queued_messages": options.messages,
                       "mqtt.max_queued_bytes": 1 << 30})
         print(f"start, empty: {node.start():.2f} s, {node.memory_mb():.0f} MB")
-        for i in range(arguments.sessions):
+        for i in range(options.sessions):
             client = dial(node.port, f"sub{i}", False)
             client.exchange(subscribe(1, (f"q/{i}", 1), version=4), suback(1, 1, version=4))
             leave(client)
         before, _ = used_mb(folder)
-        total = arguments.sessions * arguments.messages
-        counts = [multiprocessing.Value("q", 0) for _ in range(arguments.workers)]
+        total = options.sessions * options.messages
+        counts = [multiprocessing.Value("q", 0) for _ in range(options.workers)]
         begun, cpu, tenths = time.monotonic(), node.cpu(), []
         peak = 0.0
-        workers = in_parallel(filler, arguments, node.port, counts)
+        workers = in_parallel(filler, options, node.port, counts)
         while any(w.is_alive() for w in workers):
             time.sleep(0.02)
             if sum(c.value for c in counts) >= total * (len(tenths) + 1) / 10:
@@ -196,13 +197,13 @@ def main():
               f"{node.memory_mb():.0f} MB")
         results = multiprocessing.Queue()
         begun, cpu = time.monotonic(), node.cpu()
-        workers = in_parallel(drainer, arguments, node.port, [results] * arguments.workers)
+        workers = in_parallel(drainer, options, node.port, [results] * options.workers)
         sums = [0.0] * 10
         for _ in workers:
             sums = [a + b for a, b in zip(sums, results.get())]
         joined(workers)
         took = time.monotonic() - begun
-        rates = [total / 10 / one * arguments.workers for one in sums]
+        rates = [total / 10 / one * options.workers for one in sums]
         print(f"drain: {total / took:.0f}/s, tenths of a queue {[round(r) for r in rates]}, "
               f"{(node.cpu() - cpu) / total * 1e6:.1f} us CPU a message, "
               f"{node.memory_mb():.0f} MB, disk {used_mb(folder)[0]:.0f} MB")
@@ -217,7 +218,3 @@ def main():
         bad = rates[9] < 0.8 * rates[0] or used_mb(folder)[0] > before + 20
         print("FAILED" if bad else "passed")
         return 1 if bad else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -1,6 +1,6 @@
 """What it costs the clients of a cluster that an operator looks at it.
 
-    python3 -m tests.bench.looking SKALD [SESSIONS]
+    python3 -m tests.bench looking [SESSIONS]
 
 Three nodes with so many connected sessions (10,000) and 1,000 messages a second. Each question of
 `skald ctl` is asked once a second for some seconds; a second load, one to one, measures what its
@@ -9,10 +9,10 @@ messages take meanwhile, beside the same time without questions.
 import json
 import os
 import subprocess
-import sys
 import tempfile
 import time
 
+from tests.bench.options import option
 from tools.testbed import Cluster, Node, until
 
 SECONDS = 4
@@ -42,9 +42,11 @@ def probe(port, folder, question=None):
         return json.load(file)["delivery"]["p99_us"] / 1000, longest
 
 
-def main():
-    Node.program = os.path.abspath(sys.argv[1])
-    sessions = int(sys.argv[2]) if len(sys.argv) > 2 else 10_000
+OPTIONS = [option("sessions", 10_000, nargs="?")]
+
+
+def main(options):
+    sessions = options.sessions
     with Cluster() as cluster, tempfile.TemporaryDirectory(prefix="skald-bench-") as folder:
         until(lambda: cluster.has_voters(3), "three voters", 60)
         lasts = str(SECONDS * 2 * len(QUESTIONS) + 60)
@@ -65,7 +67,3 @@ def main():
         for one in crowd:
             one.terminate()
             one.wait()
-
-
-if __name__ == "__main__":
-    main()

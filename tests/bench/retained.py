@@ -1,14 +1,13 @@
 """100,000 retained messages: a subscription to # gets them all, and what a one-to-one probe waits
 for meanwhile; how long a start with them takes.
 
-    python3 -m tests.bench.retained build/skald [count]
+    python3 -m tests.bench retained [count]
 """
-import os
 import subprocess
-import sys
 import tempfile
 import time
 
+from tests.bench.options import option
 from tools.testbed import Node
 from tools.testbed.packets import publish, subscribe
 
@@ -37,12 +36,14 @@ def take_all(node, count):
     return got, time.monotonic() - began
 
 
-def main():
-    program = os.path.abspath(sys.argv[1])
-    count = int(sys.argv[2]) if len(sys.argv) > 2 else 100_000
+OPTIONS = [option("count", 100_000, nargs="?")]
+
+
+def main(options):
+    program, count = options.skald, options.count
     with tempfile.TemporaryDirectory() as data:
-        options = {"loops": None, "program": program, "arguments": ("--port", "0", "--data", data)}
-        node = Node(**options)
+        started = {"loops": None, "program": program, "arguments": ("--port", "0", "--data", data)}
+        node = Node(**started)
         print(f"stored {count} retained messages, QoS 1: {fill(node, count):.0f}/s")
         probe = subprocess.Popen(
             [program, "bench", "pair", "-n", "1", "-q", "1", "-r", "500", "-d", "4", "--quiet",
@@ -55,13 +56,9 @@ def main():
                 print("probe", line)
         node.kill()
         began = time.monotonic()
-        node = Node(**options)
+        node = Node(**started)
         print(f"started again after kill -9 in {time.monotonic() - began:.2f} s")
         got, took = take_all(node, count)
         print(f"# got {got} of {count} in {took:.2f} s")
         print(f"{node.memory() >> 20} MB resident")
         node.stop()
-
-
-if __name__ == "__main__":
-    main()

@@ -1,17 +1,15 @@
 """What a publish costs the publisher's node in clusters of one, three and five nodes.
 
-    python3 -m tests.bench.sizes build/skald [--runs 2] [--seconds 8]
+    python3 -m tests.bench sizes [--runs 2] [--seconds 8]
 
 100,000 routes; publishers and subscribers are clients of one node, at a steady rate. The CPU of an
 idle node is subtracted. Exits with 1 when the costs differ by more than 10 %."""
-import argparse
 import json
-import os
 import statistics
 import subprocess
-import sys
 import time
 
+from tests.bench.options import option
 from tools.testbed import Cluster, Node, until
 
 SIZES = (1, 3, 5)
@@ -54,23 +52,16 @@ def cost_us(size, seconds):
         return (busy - idle) / RATE * 1e6
 
 
-def main():
-    parser = argparse.ArgumentParser()
-    parser.add_argument("program")
-    parser.add_argument("--runs", type=int, default=2)
-    parser.add_argument("--seconds", type=float, default=8)
-    arguments = parser.parse_args()
-    Node.program = os.path.abspath(arguments.program)
+OPTIONS = [option("--runs", 2), option("--seconds", 8, type=float)]
+
+
+def main(options):
     costs = {size: [] for size in SIZES}
-    for _ in range(arguments.runs):
+    for _ in range(options.runs):
         for size in SIZES:
-            costs[size].append(cost_us(size, arguments.seconds))
+            costs[size].append(cost_us(size, options.seconds))
             print(f"{size} nodes: {costs[size][-1]:.2f} us of CPU a publish", flush=True)
     medians = [statistics.median(costs[size]) for size in SIZES]
     difference = max(medians) / min(medians) - 1
     print(f"the costs differ by {100 * difference:.0f} %")
     return 0 if difference <= MOST_DIFFERENCE else 1
-
-
-if __name__ == "__main__":
-    sys.exit(main())

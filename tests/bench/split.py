@@ -1,17 +1,16 @@
 """How long messages take while a range of persistent sessions is split under load.
 
-    python3 -m tests.bench.split build/skald [--rate 2000]
+    python3 -m tests.bench split [--rate 2000]
 
 Three nodes, persistent sessions, QoS 1. Prints the p99 before the splits, during them and after.
 Exits with 1 when a client sees an error or misses a message."""
-import argparse
 import json
 import os
 import subprocess
-import sys
 import tempfile
 import time
 
+from tests.bench.options import option
 from tools.testbed import Cluster, Node, until
 
 SECONDS = 10
@@ -36,19 +35,17 @@ def split_some(data):
         time.sleep(SECONDS / (2 * SPLITS))
 
 
-def main():
-    parser = argparse.ArgumentParser()
-    parser.add_argument("program")
-    parser.add_argument("--rate", type=int, default=2000)
-    arguments = parser.parse_args()
-    Node.program = os.path.abspath(arguments.program)
+OPTIONS = [option("--rate", 2000)]
+
+
+def main(options):
     failed = False
     with Cluster() as cluster, tempfile.TemporaryDirectory(prefix="skald-bench-") as folder:
         until(lambda: cluster.has_voters(3), "three voters", 60)
         until(cluster.has_placed_leaders, "the leaders are placed", 60)
         for name in ("before", "during", "after"):
             out = os.path.join(folder, name)
-            clients = load(cluster.nodes[0].port, arguments.rate, name, out)
+            clients = load(cluster.nodes[0].port, options.rate, name, out)
             if name == "during":
                 time.sleep(SECONDS / 4)
                 split_some(cluster.data(0))
@@ -62,7 +59,3 @@ def main():
                   f"p99 {delivery['p99_us'] / 1000:.1f} ms, "
                   f"longest {delivery['max_us'] / 1000:.1f} ms, {lost} lost", flush=True)
     return 1 if failed else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -1,21 +1,19 @@
 """How late the ticks of Raft are while a node rebuilds a large replica.
 
-    python3 -m tests.bench.stalls build/skald [--routes 1000000]
+    python3 -m tests.bench stalls [--routes 1000000]
 
 One of three nodes is killed. It comes back when the others have as many routes again, so it reads
 its own copy, then gets a snapshot. At last a range of the inbox is split. Exits with 1 when a tick
 of any node was more than 100 ms late."""
-import argparse
 import contextlib
 import json
-import os
 import re
 import subprocess
-import sys
 import time
 import urllib.request
 from concurrent import futures
 
+from tests.bench.options import option
 from tools.testbed import Cluster, Node, equal, free_ports, until
 from tools.testbed.packets import subscribe
 
@@ -58,18 +56,16 @@ def split_a_range(data):
     until(lambda: len(led()) > 8, "its halves have leaders")
 
 
-def main():
-    parser = argparse.ArgumentParser()
-    parser.add_argument("program")
-    parser.add_argument("--routes", type=int, default=1_000_000)
-    arguments = parser.parse_args()
-    Node.program = os.path.abspath(arguments.program)
+OPTIONS = [option("--routes", 1_000_000)]
+
+
+def main(options):
     ports = free_ports(3)
     with Cluster(start=False) as cluster:
         for index, port in enumerate(ports):
             cluster.start(index, env={"admin.port": port})
         cluster.wait()
-        half = arguments.routes // 2
+        half = options.routes // 2
         for numbers in (range(half), range(half, 2 * half)):
             add_routes(cluster.nodes[0], numbers)
             until(lambda: metric(ports[0], "skald_store_routes")["dist"] >= numbers.stop and
@@ -91,7 +87,3 @@ def main():
             print(f"node {number}, longest delay of a tick:",
                   ", ".join(f"{store} {1000 * delay:.0f} ms" for store, delay in delays.items()))
     return 0 if worst <= MOST_DELAY else 1
-
-
-if __name__ == "__main__":
-    sys.exit(main())

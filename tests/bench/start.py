@@ -1,10 +1,9 @@
 """What a million retained messages, or routes of persistent sessions, cost: memory, disk, a start.
 
-    python3 -m tests.bench.start build/skald [--retained 1000000] [--routes 1000000] [--bytes 32]
+    python3 -m tests.bench start [--retained 1000000] [--routes 1000000] [--bytes 32]
 
 Everything goes in through clients, QoS 1. Prints one line for each step.
 """
-import argparse
 import multiprocessing
 import signal
 import sys
@@ -12,6 +11,7 @@ import tempfile
 import time
 
 from tests.bench.inboxes import Timed, dial, leave, publish_all, used_mb
+from tests.bench.options import option
 from tools.testbed.packets import suback, subscribe
 
 PER_SESSION, PER_SUBSCRIBE = 10_000, 500
@@ -64,20 +64,13 @@ def measure(program, what, count, put, *arguments):
         node.end()
 
 
-def main():
-    parser = argparse.ArgumentParser()
-    parser.add_argument("program")
-    parser.add_argument("--retained", type=int, default=1_000_000)
-    parser.add_argument("--routes", type=int, default=1_000_000)
-    parser.add_argument("--bytes", type=int, default=32)
-    arguments = parser.parse_args()
-    if arguments.retained:
-        measure(arguments.program, "retained messages", arguments.retained, put_retained,
-                arguments.retained, arguments.bytes)
-    if arguments.routes:
-        sessions = arguments.routes // PER_SESSION
-        measure(arguments.program, "routes", sessions * PER_SESSION, put_routes, sessions)
+OPTIONS = [option("--retained", 1_000_000), option("--routes", 1_000_000), option("--bytes", 32)]
 
 
-if __name__ == "__main__":
-    main()
+def main(options):
+    if options.retained:
+        measure(options.skald, "retained messages", options.retained, put_retained,
+                options.retained, options.bytes)
+    if options.routes:
+        sessions = options.routes // PER_SESSION
+        measure(options.skald, "routes", sessions * PER_SESSION, put_routes, sessions)

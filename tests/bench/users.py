@@ -1,4 +1,4 @@
-"""The cost of stored users on three nodes: python3 -m tests.bench.users SKALD [PART...]
+"""The cost of stored users on three nodes: python3 -m tests.bench users [PART...]
 
 changes  1,000 users log in on another node right after their creation; a deletion and a ban
 bulk     the time to import 200,000 users with hashes, and their memory
@@ -6,13 +6,13 @@ storm    the CPU time of 15,000 devices that connect at once: anonymous, and wit
 """
 import base64
 import os
-import resource
 import statistics
 import subprocess
-import sys
 import time
 
 from tests.bench.across import until_idle
+from tests.bench.brokers import raise_file_limit
+from tests.bench.options import option
 from tests.wire.auth.stored_users import add, call, reason
 from tools.testbed import Client, Cluster, Node, ctl, elapse, equal, until
 from tools.testbed.packets import connect
@@ -83,11 +83,13 @@ def storm(cluster, count=15_000):
     print(f"CPU seconds: anonymous {took[False]}, with secrets {took[True]}: {ratio:.2f} times")
 
 
-def main(program, *parts):
-    Node.program = os.path.abspath(program)
-    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+OPTIONS = [option("parts", [], nargs="*", metavar="PART")]
+
+
+def main(options):
+    raise_file_limit()
     for part in (changes, bulk, storm):
-        if parts and part.__name__ not in parts:
+        if options.parts and part.__name__ not in options.parts:
             continue
         with Cluster(admin=True, start=False) as cluster:
             cluster.start_all(env={"mqtt.allow_anonymous": "true"})
@@ -95,7 +97,3 @@ def main(program, *parts):
             for index in range(3):
                 ctl(cluster.data(index), "log", "warning")
             part(cluster)
-
-
-if __name__ == "__main__":
-    main(*sys.argv[1:])

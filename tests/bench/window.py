@@ -2,14 +2,12 @@
 microseconds after the SUBSCRIBE was written, without waiting for SUBACK.
 
 Starts Skald with two loops; the two clients are on different ones. By hand:
-python3 -m tests.bench.window [--skald BINARY] [--data] [--after 0,100,1000] [--trials 2000]
+python3 -m tests.bench window [--skald BINARY] [--data] [--after 0,100,1000] [--trials 2000]
 """
-import argparse
-import os
 import time
 
 from tests.bench import brokers
-from tools.testbed import ROOT
+from tests.bench.options import option
 from tools.testbed.packets import publish, suback, subscribe
 
 
@@ -40,13 +38,14 @@ def missed(node, after_us, trials, prefix):
     return lost, late
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--skald", default=os.path.join(ROOT, "build", "skald"))
-    parser.add_argument("--data", action="store_true", help="with a data directory")
-    parser.add_argument("--after", default="0,100,1000", help="microseconds, with commas")
-    parser.add_argument("--trials", type=int, default=2000)
-    options = parser.parse_args()
+OPTIONS = [
+    option("--data", False, "with a data directory"),
+    option("--after", "0,100,1000", "microseconds, with commas"),
+    option("--trials", 2000),
+]
+
+
+def main(options):
     paths = brokers.find_paths(options.skald)
     with brokers.serving(brokers.TWO_LOOPS, paths, disk=options.data) as node:
         for after_us in map(int, options.after.split(",")):
@@ -54,7 +53,3 @@ def main():
             share = 100 * lost / options.trials
             print(f"{after_us:5} us after SUBSCRIBE: {share:.2f} % missed, {late} messages "
                   "after SUBACK", flush=True)
-
-
-if __name__ == "__main__":
-    main()

@@ -1,13 +1,13 @@
 """Six nodes in three zones: the loss of each zone, and a rolling restart with `rebalance`.
 
-    python3 -m tests.bench.zones build/skald [loss] [rollout]
+    python3 -m tests.bench zones [loss] [rollout]
 """
 import concurrent.futures
 import json
-import resource
-import sys
 import time
 
+from tests.bench.brokers import raise_file_limit
+from tests.bench.options import option
 from tests.wire.cluster.helpers import Zoned
 from tests.wire.messages import leave
 from tests.wire.sessions.helpers import durable
@@ -91,12 +91,10 @@ def rollout():
             print("no will was published")
 
 
-def main(program, *parts):
-    Node.program = program
-    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-    for part in parts or ("loss", "rollout"):
+OPTIONS = [option("parts", ["loss", "rollout"], nargs="*", metavar="PART")]
+
+
+def main(options):
+    raise_file_limit()
+    for part in options.parts:
         {"loss": loss, "rollout": rollout}[part]()
-
-
-if __name__ == "__main__":
-    main(*sys.argv[1:])
