@@ -38,9 +38,15 @@ def run_scenes(module, options):
 Benchmark = collections.namedtuple("Benchmark", "module run program",
                                    defaults=(run_main, "--skald"))
 BENCHMARKS = {
+    "api": Benchmark("backends", run_parts),
+    "cluster": Benchmark("across"),
+    "delayed": Benchmark("delayed", run_parts),
+    **{name: Benchmark(name, run_scenes) for name in ("large", "many", "queues", "streams")},
+    **{name: Benchmark(name, program="--program") for name in ("ended", "expired", "scale")},
     **{name: Benchmark(name) for name in (
-        "compare", "fleet_returns", "idle", "inboxes", "looking", "retained", "sizes", "split",
-        "stalls", "start", "users", "window", "zones")},
+        "compare", "distance", "fleet", "fleet_returns", "idle", "inboxes", "instructions",
+        "looking", "noisy", "presence", "receipts", "retained", "shapes", "sizes", "sizing",
+        "split", "stalls", "start", "storm", "tls", "users", "weather", "window", "zones")},
 }
 
 

@@ -3,20 +3,18 @@ Each node has one loop and a data directory. Publishers use the first node, subs
 With --against, an older build takes turns with this one, and `ratio` compares their CPU. The
 limits that --gates checks are ratios to commit 8f8f8531. The evenly paced rows are a best case,
 and have none; `./dev bench shapes` measures what fleets do."""
-import argparse
 import collections
 import contextlib
 import functools
 import glob
 import json
-import os
 import re
 import statistics
 import subprocess
-import sys
 import urllib.request
 
-from tools.testbed import ROOT, Cluster, Node, elapse, until
+from tests.bench.options import BadOptions, old_build, option
+from tools.testbed import Cluster, Node, elapse, until
 
 PERSISTENT = ("--mqtt-version", "5", "--clean-start", "false", "--session-expiry", "600")
 STORED = ("--qos", "1", *PERSISTENT)
@@ -187,35 +185,23 @@ def misses(name, count, new, old):
         yield f"the ratio is above {most}"
 
 
-def add_programs(parser, against_help):
-    """Adds --skald and --against, whose values become absolute paths."""
-    def program(path):
-        if not os.access(path, os.X_OK):
-            raise argparse.ArgumentTypeError(f"{path} is no program")
-        return os.path.abspath(path)
+OPTIONS = [
+    old_build("an older build of skald", "OLD"),
+    option("--rows", "".join(ROWS), "; ".join(f"{name}: {row.title}" for name, row in ROWS.items()),
+           metavar="LETTERS"),
+    option("--nodes", [1, 3], type=int, nargs="+"),
+    option("--seconds", 1.5),
+    option("--runs", 5),
+    option("--threads", False, "also the microseconds (and wakes) of each thread for an operation"),
+    option("--gates", False, "exit with 1 when a limit is missed; ratios need --against"),
+]
 
-    parser.add_argument("--skald", type=program, default=os.path.join(ROOT, "build", "skald"))
-    parser.add_argument("--against", type=program, metavar="OLD", help=against_help)
 
-
-def main():
-    parser = argparse.ArgumentParser(prog="./dev bench cluster", description=__doc__)
-    add_programs(parser, "an older build of skald")
-    parser.add_argument("--rows", default="".join(ROWS), metavar="LETTERS",
-                        help="; ".join(f"{name}: {row.title}" for name, row in ROWS.items()))
-    parser.add_argument("--nodes", type=int, nargs="+", default=[1, 3])
-    parser.add_argument("--seconds", type=float, default=1.5)
-    parser.add_argument("--runs", type=int, default=5)
-    parser.add_argument("--threads", action="store_true",
-                        help="also the microseconds (and wakes) of each thread for an operation")
-    parser.add_argument("--gates", action="store_true",
-                        help="exit with 1 when a limit is missed; ratios need --against")
-    options = parser.parse_args()
+def main(options):
     if not {*options.rows} <= {*ROWS}:
-        parser.error(f"the rows are {', '.join(ROWS)}")
+        raise BadOptions(f"the rows are {', '.join(ROWS)}")
     if min(options.runs, options.seconds, *options.nodes) <= 0:
-        parser.error("--runs, --seconds and --nodes must be above 0")
-    Node.program = options.skald
+        raise BadOptions("--runs, --seconds and --nodes must be above 0")
     programs = [("old", options.against)] if options.against else []
     programs.append(("new", Node.program))
     found, missed = collections.defaultdict(list), []
@@ -237,7 +223,3 @@ def main():
     print(f"steal time: {stolen / (worked + stolen):.0%} of the CPU that was wanted")
     print("\n".join(missed))
     return 1 if missed and options.gates else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())

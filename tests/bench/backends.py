@@ -7,17 +7,15 @@ cost    CPU of the node for each publish of 8 clients, beside the build of --aga
 
 Messages have QoS 1 and 100 bytes, and one subscriber. The exit code is 1 if a target is missed.
 """
-import argparse
 import asyncio
 import collections
 import json
-import os
 import re
 import subprocess
-import sys
 import threading
 import time
 
+from tests.bench.options import old_build, option
 from tests.wire.admin.served import Served
 from tools.testbed import ROOT, Node
 
@@ -93,7 +91,7 @@ def cost(options):
     def each_us(program, size):
         published, _, cpu_s = run(program, 8, size, 10 * options.scale)
         return 1e6 * cpu_s / (published[200] * size)
-    old = options.against and each_us(os.path.abspath(options.against), 1)
+    old = options.against and each_us(options.against, 1)
     if old:
         version = subprocess.check_output([options.against, "--version"], text=True).strip()
         print(f"cost: {version} of --against takes {old:.1f} us for each publish")
@@ -107,20 +105,8 @@ def cost(options):
 
 
 PARTS = {"crowd": crowd, "cost": cost}
-
-
-def main():
-    parser = argparse.ArgumentParser(prog="./dev bench api", description=__doc__,
-                                     formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--skald", default=os.path.join(ROOT, "build", "skald"))
-    parser.add_argument("--against", metavar="OLD_BINARY")
-    parser.add_argument("--parts", nargs="+", choices=PARTS, default=[*PARTS])
-    parser.add_argument("--scale", type=float, default=1, help="multiplies the durations")
-    options = parser.parse_args()
-    Node.program = os.path.abspath(options.skald)
-    met = [PARTS[name](options) for name in options.parts]
-    return 0 if all(met) else 1
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+OPTIONS = [
+    old_build(),
+    option("--parts", [*PARTS], nargs="+", choices=PARTS),
+    option("--scale", 1, "multiplies the durations", type=float),
+]

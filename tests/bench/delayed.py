@@ -7,7 +7,6 @@ time     Of 1,000 a second on three nodes, 99 % must come within a second of the
 
 The exit code is 1 if a target is missed.
 """
-import argparse
 import collections
 import contextlib
 import os
@@ -16,7 +15,8 @@ import sys
 import threading
 import time
 
-from tools.testbed import ROOT, Cluster, Node, elapse, equal, until
+from tests.bench.options import option
+from tools.testbed import Cluster, elapse, equal, until
 from tools.testbed.packets import (PUBLISH, PUBREL, SESSION_EXPIRY, Packet, prop, pubcomp, publish,
                                    pubrec, pubrel, subscribe)
 
@@ -162,19 +162,7 @@ def timeliness(options):
 
 
 PARTS = {"memory": memory, "kills": kills, "time": timeliness}
-
-
-def main():
-    parser = argparse.ArgumentParser(prog="./dev bench delayed", description=__doc__,
-                                     formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--skald", default=os.path.join(ROOT, "build", "skald"))
-    parser.add_argument("--parts", nargs="+", choices=PARTS, default=[*PARTS])
-    parser.add_argument("--scale", type=float, default=1, help="multiplies the numbers of messages")
-    options = parser.parse_args()
-    Node.program = os.path.abspath(options.skald)
-    met = [PARTS[name](options) for name in options.parts]
-    return 0 if all(met) else 1
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+OPTIONS = [
+    option("--parts", [*PARTS], nargs="+", choices=PARTS),
+    option("--scale", 1, "multiplies the numbers of messages", type=float),
+]

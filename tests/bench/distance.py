@@ -12,7 +12,6 @@ The parts, of which the first five are the default:
   costs      round trips of each step of a client, and PUBACK beside a far node
   sites      acknowledged messages that are lost with the first of two sites
 """
-import argparse
 import collections
 import itertools
 import os
@@ -21,6 +20,7 @@ import statistics
 import time
 import urllib.request
 
+from tests.bench.options import BadOptions, old_build, option
 from tests.wire.distance import scenes
 from tests.wire.distance.scenes import PERSISTENT, leaders, recover, store, three_nodes
 from tests.wire.messages import leave
@@ -284,19 +284,19 @@ def print_table(rows, programs):
         print(LINE.format(row.title, *cells, row.target), flush=True)
 
 
-def main():
-    parser = argparse.ArgumentParser(prog="./dev bench distance", description=__doc__,
-                                     formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("parts", nargs="*", metavar="PART", default=list(ROWS))
-    parser.add_argument("--skald", default=os.path.join(ROOT, "build", "skald"))
-    parser.add_argument("--against", metavar="OLD_BINARY", help="measure this one, too")
-    parser.add_argument("--minutes", type=float, default=10, help="of `quiet` (default: 10)")
-    parser.add_argument("--seconds", type=int, default=60, help="of `viewer` (default: 60)")
-    options = parser.parse_args()
+OPTIONS = [
+    option("parts", list(ROWS), nargs="*", metavar="PART"),
+    old_build("measure this one, too"),
+    option("--minutes", 10, "of `quiet` (default: 10)", type=float),
+    option("--seconds", 60, "of `viewer` (default: 60)"),
+]
+
+
+def main(options):
     if unknown := set(options.parts) - {*ROWS, *REPORTS}:
-        parser.error(f"no such part: {', '.join(sorted(unknown))}")
-    programs = {name: os.path.abspath(path)
-                for name, path in (("old", options.against), ("new", options.skald)) if path}
+        raise BadOptions(f"no such part: {', '.join(sorted(unknown))}")
+    programs = {name: path for name, path in (("old", options.against), ("new", options.skald))
+                if path}
     if rows := [ROWS[part] for part in options.parts if part in ROWS]:
         print_table(rows, programs)
     for part, program in itertools.product(options.parts, programs.values()):
@@ -304,10 +304,3 @@ def main():
             Node.program = program
             print(f"\n{part}: {program}", flush=True)
             REPORTS[part](options)
-
-
-if __name__ == "__main__":
-    try:
-        main()
-    except Skip as why:
-        raise SystemExit(str(why)) from None

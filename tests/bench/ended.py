@@ -3,13 +3,12 @@
 300,000 offline sessions, each with three subscriptions and a message, end by one command. A
 bystander must wait less than 250 ms meanwhile. The exit code is 1 if it waits longer.
 """
-import argparse
 import json
 import subprocess
-import sys
 import time
 
 from tests.bench.expired import Bystander
+from tests.bench.options import option
 from tests.wire.sessions.backlog import Site, disk_bytes
 from tools.testbed import LONG, Node, elapse, equal, fleet, until
 from tools.testbed.packets import publish
@@ -20,15 +19,14 @@ def show_size(site, when):
           f"{disk_bytes(site.data(0)) / 1e6:.0f} MB of disk", flush=True)
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__,
-                                     formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--program", default=Node.program)
-    parser.add_argument("--nodes", type=int, default=1)
-    parser.add_argument("--sessions", type=int, default=300_000)
-    parser.add_argument("--watch", type=int, default=60, help="seconds to watch afterwards")
-    options = parser.parse_args()
-    Node.program = options.program
+OPTIONS = [
+    option("--nodes", 1),
+    option("--sessions", 300_000),
+    option("--watch", 60, "seconds to watch afterwards"),
+]
+
+
+def main(options):
     with Site(options.nodes) as site:
         show_size(site, "empty")
         fleet.enrol([node.port for node in site.nodes], range(options.sessions))
@@ -45,7 +43,3 @@ def main():
         elapse(options.watch)
         show_size(site, f"{options.watch} s later")
         return not bystander.verdict()
-
-
-if __name__ == "__main__":
-    sys.exit(main())

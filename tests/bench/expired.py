@@ -6,14 +6,13 @@ return   500 clients return to 1,000 messages each, at the moment when all have 
 
 In both, a bystander must wait less than 250 ms. The exit code is 1 if a target is missed.
 """
-import argparse
 import itertools
 import math
 import os
-import sys
 import threading
 import time
 
+from tests.bench.options import option
 from tests.wire.messages import KEPT
 from tests.wire.sessions.backlog import Site, disk_bytes
 from tools.testbed import LONG, Node, check, elapse, equal
@@ -105,26 +104,21 @@ def come_back(site, options):
     return bystander.verdict()
 
 
-def main():
-    parts = {"disk": disk, "return": come_back}
-    parser = argparse.ArgumentParser(description=__doc__,
-                                     formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--program", default=Node.program)
-    parser.add_argument("--only", choices=parts)
-    parser.add_argument("--nodes", type=int, default=1)
-    parser.add_argument("--scale", type=float, default=1, help="factor for the number of sessions")
-    parser.add_argument("--expiry", type=int, default=120, help="seconds to fill the sessions")
-    parser.add_argument("--watch", type=int, default=WITHIN_S, help="seconds to watch the disk")
-    options = parser.parse_args()
-    Node.program = options.program
+PARTS = {"disk": disk, "return": come_back}
+OPTIONS = [
+    option("--only", choices=PARTS),
+    option("--nodes", 1),
+    option("--scale", 1, "factor for the number of sessions", type=float),
+    option("--expiry", 120, "seconds to fill the sessions"),
+    option("--watch", WITHIN_S, "seconds to watch the disk"),
+]
+
+
+def main(options):
     missed = []
-    for name in [options.only] if options.only else parts:
+    for name in [options.only] if options.only else PARTS:
         with Site(options.nodes) as site:
-            if not parts[name](site, options):
+            if not PARTS[name](site, options):
                 missed.append(name)
     print("missed: " + ", ".join(missed) if missed else "all targets are met")
     return bool(missed)
-
-
-if __name__ == "__main__":
-    sys.exit(main())

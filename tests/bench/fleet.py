@@ -1,14 +1,12 @@
 """`./dev bench fleet`: persistent sessions that are away, on three nodes. Measures their memory,
 the start after kill -9, and one message to all. Exits with 1 when a bound does not hold; the bounds
 are meant for 300,000 sessions and more."""
-import argparse
 import contextlib
 import json
 import os
 import random
 import re
 import subprocess
-import sys
 import threading
 import time
 import urllib.request
@@ -16,6 +14,7 @@ from concurrent import futures
 
 from tests.bench import across, brokers, split, stalls
 from tests.bench.inboxes import used_mb
+from tests.bench.options import BadOptions, old_build, option
 from tools.testbed import Cluster, Node, check, elapse, equal, fleet, until
 from tools.testbed.packets import PUBLISH, prop, puback, pubcomp, publish, pubrec, pubrel
 
@@ -243,18 +242,20 @@ def scene_of(program, sessions):
         yield Scene(cluster, sessions)
 
 
-def main():
-    parser = argparse.ArgumentParser(prog="./dev bench fleet", description=__doc__)
-    across.add_programs(parser, "compares memory and the start with it")
-    parser.add_argument("--sessions", type=int, default=300_000,
-                        help=f"at least {LEAST_SESSIONS}; default %(default)s")
-    parser.add_argument("--connected", type=int, default=0, help=f"so many of them stay connected; "
-                        f"adds {RATE} messages a second, a split and a backup")
-    options = parser.parse_args()
+OPTIONS = [
+    old_build("compares memory and the start with it", "OLD"),
+    option("--sessions", 300_000, f"at least {LEAST_SESSIONS}; default %(default)s"),
+    option("--connected", 0,
+           f"so many of them stay connected; adds {RATE} messages a second, a split and a backup"),
+]
+
+
+def main(options):
     if options.sessions < LEAST_SESSIONS:
-        parser.error(f"a kill in the middle of a message needs {LEAST_SESSIONS} sessions or more")
+        raise BadOptions(
+            f"a kill in the middle of a message needs {LEAST_SESSIONS} sessions or more")
     if not 0 <= options.connected < options.sessions:
-        parser.error("--connected must be from 0 to below --sessions")
+        raise BadOptions("--connected must be from 0 to below --sessions")
     brokers.raise_file_limit()
     old = []
     if options.against:
@@ -271,7 +272,3 @@ def main():
         scene.draw(options.connected)
         scene.finish()
     return 1 if missed else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())

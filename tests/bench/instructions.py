@@ -5,14 +5,12 @@ Where another core's load or a neighbour on the host changes CPU times by a fift
 two per cent. It does not see the kernel. Each figure is the difference of two runs of other
 lengths, so that starting, connecting and stopping do not count.
 """
-import argparse
 import re
 import subprocess
-import sys
 import tempfile
 
 from tests.bench import brokers, scenarios
-from tools.testbed import ROOT
+from tests.bench.options import option
 
 RUNS = (200, 1800)  # messages of each publisher
 WORSE = 1.05  # in each of two rounds: how often a publisher has to wait is never quite the same
@@ -45,13 +43,13 @@ def cost(paths, name, scenario):
     return [(b - a) / deliveries for a, b in zip(few, many)]
 
 
-def main():
-    parser = argparse.ArgumentParser(prog="./dev bench instructions", description=__doc__,
-                                     formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("old", metavar="OLD_BINARY")
-    parser.add_argument("--skald", default=f"{ROOT}/build/skald")
-    parser.add_argument("--only", metavar="WORD", default="", help="scenarios whose name holds it")
-    options = parser.parse_args()
+OPTIONS = [
+    option("old", metavar="OLD_BINARY"),
+    option("--only", "", "scenarios whose name holds it", metavar="WORD"),
+]
+
+
+def main(options):
     paths = brokers.find_paths(options.skald, options.old)
     print(ROW.format("a delivery", "old", "new", "ratio", "misses", "new",
                      f"worse: above {WORSE:g}"))
@@ -70,7 +68,3 @@ def main():
                          f"{new[0] / old[0]:.3f}", f"{old[1]:.1f}", f"{new[1]:.1f}", word),
               flush=True)
     return 1 if worse else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())

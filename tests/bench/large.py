@@ -9,20 +9,18 @@
 One connection publishes random bytes to 1,000 topics, as fast as it gets acks. A bystander with a
 persistent session sends itself a message every 10 ms. Each row has the worst values of its part.
 """
-import argparse
 import collections
 import concurrent.futures
 import itertools
-import os
 import random
 import shutil
-import sys
 import time
 
 from tests.bench.inboxes import used_mb
-from tests.bench.queues import bystand, run_scenes
+from tests.bench.options import old_build
+from tests.bench.queues import bystand
 from tests.bench.streams import QUEUE, TOPIC, configured, row, stream
-from tools.testbed import ROOT, Node, check, elapse, equal
+from tools.testbed import Node, check, elapse, equal
 from tools.testbed.cluster import Cluster
 from tools.testbed.packets import puback, publish, subscribe
 
@@ -215,21 +213,4 @@ def retained(options):
 
 SCENES = {"stream": large_stream, "small": small, "queue": queue, "cluster": cluster,
           "retained": retained}
-
-
-def main(name="large", text=__doc__, scenes=SCENES):
-    parser = argparse.ArgumentParser(prog=f"./dev bench {name}", description=text,
-                                     formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("scenes", nargs="*", metavar="SCENE", help="all, if none is named")
-    parser.add_argument("--skald", default=os.path.join(ROOT, "build", "skald"))
-    parser.add_argument("--against", metavar="OLD_BINARY", help="for the ratios")
-    parser.add_argument("--scale", type=float, default=1, help="of the work; gates stay")
-    options = parser.parse_args()
-    if unknown := set(options.scenes) - set(scenes):
-        parser.error(f"no such scene: {', '.join(unknown)}")
-    Node.program = options.skald = os.path.abspath(options.skald)
-    return run_scenes(scenes, options)
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+OPTIONS = [old_build("for the ratios")]

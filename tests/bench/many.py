@@ -10,16 +10,15 @@ A bystander has a persistent session, and sends itself a message every 10 ms.
 import concurrent.futures
 import random
 import select
-import sys
 import time
 
-from tests.bench.large import main
+from tests.bench.options import old_build
 from tests.bench.queues import bystand
 from tests.bench.streams import row
 from tests.wire.tenants.estate import Estate
 from tests.wire.tenants.large_requests import long_topics, many_groups, many_replays
 from tools.testbed import elapse, equal
-from tools.testbed.packets import PUBLISH, puback, publish, subscribe
+from tools.testbed.packets import PUBLISH, puback, publish
 
 SECONDS = 10
 
@@ -150,6 +149,5 @@ def neighbours(_):
                       f"median {waits[len(waits) // 2]:.1f}; /livez at most {max(probes):.0f}")
 
 
-if __name__ == "__main__":
-    sys.exit(main("many", __doc__, {scene.__name__: scene
-                                    for scene in (tenants, load, resting, neighbours)}))
+SCENES = {scene.__name__: scene for scene in (tenants, load, resting, neighbours)}
+OPTIONS = [old_build("for the ratios")]

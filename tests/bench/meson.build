@@ -11,6 +11,4 @@ test('bench', executable('bench_test', 'parts_test.cc', 'faulty_broker_test.cc',
 # ./dev bench kv
 executable('kv_bench', 'kv_bench.cc', '../kv/range/cluster.cc', '../sim/stores/kv_machine.cc',
   include_directories: root, dependencies: [range], build_by_default: false)
-# By hand, minutes each: inboxes.py (offline sessions filled and drained), start.py (a million),
-# looking.py (an operator looks at 10,000 sessions), fleet_returns.py (all clients at once),
-# idle.py, sizes.py (clusters), split.py (ranges under load)
+# The benchmarks in Python are run by hand, for minutes each: __main__.py lists them.

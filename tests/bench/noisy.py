@@ -4,14 +4,12 @@
 five more begin to send 100 a second each. They and their topics must be the first five of
 `skald ctl busiest` within 20 s. Otherwise the exit code is 1.
 """
-import argparse
 import json
-import os
 import subprocess
-import sys
 import time
 
-from tools.testbed import ROOT, Cluster, Node, elapse, until
+from tests.bench.options import option
+from tools.testbed import Cluster, Node, elapse, until
 
 NOISY = {f"noisy{number}" for number in range(5)}
 TARGET_S = 20
@@ -34,14 +32,10 @@ def seconds_until_named(ask):
     return time.monotonic() - began
 
 
-def main():
-    parser = argparse.ArgumentParser(prog="./dev bench noisy", description=__doc__,
-                                     formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--skald", default=os.path.join(ROOT, "build", "skald"))
-    parser.add_argument("--devices", type=int, default=10_000)
-    parser.add_argument("--before-s", type=int, default=100, help="the time without noisy devices")
-    options = parser.parse_args()
-    Node.program = os.path.abspath(options.skald)
+OPTIONS = [option("--devices", 10_000), option("--before-s", 100, "the time without noisy devices")]
+
+
+def main(options):
     each, loads = -(-options.devices // 3), []
     with Cluster(3, loops=1) as cluster:
         def ask(*words):
@@ -66,7 +60,3 @@ def main():
     print(f"{3 * each:,} devices, {300 * each:,} topics, an estimated {total:,.0f} messages a "
           f"second: the five are named after {seconds:.1f} s (target {TARGET_S})")
     return 0 if seconds <= TARGET_S else 1
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -1,10 +1,10 @@
 """`./dev bench presence [MODE...]`: the CPU of three nodes for one connection,
 from CONNECT to its end, with each setting of presence and one persistent subscriber of the events.
 """
-import argparse
 import subprocess
 
 from tests.bench.across import until_idle
+from tests.bench.options import option
 from tools.testbed import Cluster, Node, check, elapse, until
 from tools.testbed.packets import Packet, puback
 
@@ -36,17 +36,13 @@ def measure(mode, args):
         return (sum(node.cpu_seconds() for node in cluster.nodes) - before) / connections * 1e6
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("skald")
-    parser.add_argument("modes", nargs="*", default=["off", "events", "state"])
-    parser.add_argument("--rate", type=int, default=0, help="connects a second; 0: full speed")
-    parser.add_argument("--rounds", type=int, default=20, help=f"of {CLIENTS} clients")
-    args = parser.parse_args()
-    Node.program = args.skald
-    for mode in args.modes:
-        print(f"{mode}: {measure(mode, args):.0f} us", flush=True)
+OPTIONS = [
+    option("modes", ["off", "events", "state"], nargs="*"),
+    option("--rate", 0, "connects a second; 0: full speed"),
+    option("--rounds", 20, f"of {CLIENTS} clients"),
+]
 
 
-if __name__ == "__main__":
-    main()
+def main(options):
+    for mode in options.modes:
+        print(f"{mode}: {measure(mode, options):.0f} us", flush=True)

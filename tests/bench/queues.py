@@ -8,20 +8,18 @@
 
 Small payloads of `skald bench` compress to a sixth on disk; those of `--size 30000` do not.
 """
-import argparse
 import concurrent.futures
 import contextlib
 import json
-import os
 import statistics
 import subprocess
-import sys
 import tempfile
 import time
 
 from tests.bench import across, workers
 from tests.bench.inboxes import used_mb
-from tools.testbed import ROOT, Cluster, Node, check, elapse, equal, until
+from tests.bench.options import old_build, option
+from tools.testbed import Cluster, Node, check, elapse, equal, until
 from tools.testbed.node import NodeConfig
 from tools.testbed.packets import PUBLISH, puback, publish
 
@@ -202,34 +200,8 @@ SCENES = {
     "cluster": lambda options: speed(options, 3),
     "cost": cost,
 }
-
-
-def run_scenes(scenes, options):
-    """A scene yields figures, each with whether it meets its gate. Returns the exit code."""
-    missed = False
-    for name in options.scenes or scenes:
-        for figure, holds in scenes[name](options):
-            word = {None: "", True: "ok", False: "MISSED"}[holds]
-            print(f"{name:<8} {word:<7} {figure}", flush=True)
-            missed |= holds is False
-    return int(missed)
-
-
-def main():
-    parser = argparse.ArgumentParser(prog="./dev bench queues", description=__doc__,
-                                     formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("scenes", nargs="*", metavar="SCENE", help="all, if none is named")
-    parser.add_argument("--skald", default=os.path.join(ROOT, "build", "skald"))
-    parser.add_argument("--against", metavar="OLD_BINARY", help="this build itself, if absent")
-    parser.add_argument("--scale", type=float, default=1, help="of the work; gates stay")
-    parser.add_argument("--size", type=int, default=200, help="bytes, in backlog and passing")
-    parser.add_argument("--runs", type=int, default=3, help="of speed, cluster and cost")
-    options = parser.parse_args()
-    if unknown := set(options.scenes) - set(SCENES):
-        parser.error(f"no such scene: {', '.join(unknown)}")
-    Node.program = options.skald = os.path.abspath(options.skald)
-    return run_scenes(SCENES, options)
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+OPTIONS = [
+    old_build("this build itself, if absent"),
+    option("--size", 200, "bytes, in backlog and passing"),
+    option("--runs", 3, "of speed, cluster and cost"),
+]

@@ -1,19 +1,17 @@
 """`./dev bench receipts`: 10,000 commands to 100 devices that come and go, on three nodes, without
 and with kills. Each is sent twice, and some are cancelled. Exits with 1 if a receipt is wrong.
 """
-import argparse
 import collections
 import concurrent.futures
 import contextlib
 import http.client
 import json
-import os
 import random
-import sys
 import threading
 import time
 import urllib.parse
 
+from tests.bench.options import option
 from tests.wire.admin.served import make_token
 from tools.testbed import ROOT, Cluster, Node, WireError, elapse, until
 from tools.testbed.packets import PUBLISH, puback, subscribe
@@ -115,14 +113,8 @@ def run(count, kills):
     return said and not any(faults.values())
 
 
-def main():
-    parser = argparse.ArgumentParser(prog="./dev bench receipts", description=__doc__)
-    parser.add_argument("--skald", default=os.path.join(ROOT, "build", "skald"))
-    parser.add_argument("--count", type=int, default=10_000)
-    options = parser.parse_args()
-    Node.program = os.path.abspath(options.skald)
+OPTIONS = [option("--count", 10_000)]
+
+
+def main(options):
     return int(not all([run(options.count, kills) for kills in (False, True)]))
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -4,11 +4,11 @@ table: the busiest node of three and of nine, for each persistent message from c
 growth: from 3 nodes to 9 and back under load, with a kill during a move, and five minutes of rest.
 edges: five edge nodes with clients are killed together.
 """
-import argparse
 import collections
-import resource
 
 from tests.bench.across import STORED, generate, result_of
+from tests.bench.brokers import raise_file_limit
+from tests.bench.options import option
 from tests.wire.cluster.capacity import EVEN_S, Growing, grow_and_shrink, lose_edges
 from tests.wire.cluster.helpers import metrics
 from tools.testbed import Node, check, elapse, fleet, until
@@ -67,24 +67,19 @@ def table(options):
           ", ".join(f"{key} {paced[9][key] / paced[3][key]:.2f}" for key in paced[3]))
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__,
-                                     formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("part", nargs="?", default="table", choices=("table", "growth", "edges"))
-    parser.add_argument("--program", default=Node.program)
-    parser.add_argument("--sessions", type=int, default=20_000)
-    parser.add_argument("--rate", type=int, default=500, help="messages a second")
-    parser.add_argument("--seconds", type=int, default=30)
-    options = parser.parse_args()
-    Node.program = options.program
-    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+OPTIONS = [
+    option("part", "table", nargs="?", choices=("table", "growth", "edges")),
+    option("--sessions", 20_000),
+    option("--rate", 500, "messages a second"),
+    option("--seconds", 30),
+]
+
+
+def main(options):
+    raise_file_limit()
     if options.part == "table":
         table(options)
     elif options.part == "growth":
         grow_and_shrink(9, 3000, 300)
     else:
         print(f"the others' client waited up to {lose_edges(5):.2f} s; nothing is left to clean up")
-
-
-if __name__ == "__main__":
-    main()

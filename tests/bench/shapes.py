@@ -3,19 +3,18 @@ JSON rarely, at random moments. For each message it prints the CPU and the bytes
 all nodes together, and the time to delivery. The shapes `qos1`, `qos2`, `worker` and `request` are
 clients that await each answer; `--beside` runs them beside the telemetry. With --against, an older
 build takes turns with this one."""
-import argparse
 import collections
 import contextlib
 import itertools
 import json
 import os
 import random
-import resource
 import select
-import sys
 import time
 
-from tests.bench.across import add_programs, counters, each, median, show_threads, until_idle
+from tests.bench.across import counters, each, median, show_threads, until_idle
+from tests.bench.brokers import raise_file_limit
+from tests.bench.options import BadOptions, old_build, option
 from tools.testbed import Cluster, Node, check, until
 from tools.testbed.packets import (PUBACK, PUBCOMP, PUBLISH, PUBREC, PUBREL, RECEIVE_MAXIMUM,
                                    SESSION_EXPIRY, Packet, connect, prop, puback, pubcomp, publish,
@@ -260,26 +259,26 @@ def show(label, runs, old):
                       f"{lost:,} LOST" if lost else ""), flush=True)
 
 
-def main():
-    parser = argparse.ArgumentParser(prog="./dev bench shapes", description=__doc__)
-    add_programs(parser, "an older build of skald")
-    parser.add_argument("--shapes", nargs="+", choices=[*FLEETS, *LONERS], default=[*FLEETS])
-    parser.add_argument("--nodes", type=int, nargs="+", default=[1, 3])
-    parser.add_argument("--loops", type=int, default=1)
-    parser.add_argument("--rate", type=float, default=1000, help="messages a second")
-    parser.add_argument("--interval-ms", type=int, nargs="+", default=[None],
-                        help="values of store.commit_interval_ms for this build")
-    parser.add_argument("--sync-ms", type=int, default=0, help="makes each sync slower by this")
-    parser.add_argument("--beside", action="store_true")
-    parser.add_argument("--seconds", type=float, default=4)
-    parser.add_argument("--runs", type=int, default=3)
-    parser.add_argument("--threads", action="store_true",
-                        help="also the microseconds (and wakes) of each thread for a message")
-    options = parser.parse_args()
+OPTIONS = [
+    old_build("an older build of skald", "OLD"),
+    option("--shapes", [*FLEETS], nargs="+", choices=[*FLEETS, *LONERS]),
+    option("--nodes", [1, 3], type=int, nargs="+"),
+    option("--loops", 1),
+    option("--rate", 1000, "messages a second", type=float),
+    option("--interval-ms", [None], "values of store.commit_interval_ms for this build", type=int,
+           nargs="+"),
+    option("--sync-ms", 0, "makes each sync slower by this"),
+    option("--beside", False),
+    option("--seconds", 4, type=float),
+    option("--runs", 3),
+    option("--threads", False, "also the microseconds (and wakes) of each thread for a message"),
+]
+
+
+def main(options):
     if min(options.runs, options.seconds, options.rate, options.loops, *options.nodes) <= 0:
-        parser.error("--runs, --seconds, --rate, --loops and --nodes must be above 0")
-    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
-    Node.program = options.skald
+        raise BadOptions("--runs, --seconds, --rate, --loops and --nodes must be above 0")
+    raise_file_limit()
     builds = [("old", options.against, {})] if options.against else []
     builds += [("new" if ms is None else f"{ms} ms", options.skald,
                 {"store.commit_interval_ms": ms}) for ms in options.interval_ms]
@@ -301,7 +300,3 @@ def main():
                 if options.threads:
                     show_threads(found[label], count)
     return 1 if lost else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())

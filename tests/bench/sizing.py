@@ -1,7 +1,6 @@
 """`./dev bench sizing`: memory, disk and CPU of one node for each thing that it holds
 (docs/reference/sizing.md). Memory and disk are measured when the node has flushed. It takes about
 three minutes."""
-import argparse
 import os
 import tempfile
 
@@ -49,10 +48,10 @@ def retained_messages(node):
     return publish_all(node, lambda number: f"state/{fleet.name_of(number)}", retain=True)
 
 
-def main():
-    parser = argparse.ArgumentParser(prog="./dev bench sizing", description=__doc__)
-    parser.add_argument("--skald", default=Node.program)
-    Node.program = os.path.abspath(parser.parse_args().skald)
+OPTIONS = []
+
+
+def main(_):
     brokers.raise_file_limit()
     print(f"{'for each of the':20}{'memory B':>10}{'disk B':>10}{'CPU us':>10}")
     with tempfile.TemporaryDirectory() as data, Node(1, {"node.data_dir": data}) as node:
@@ -65,7 +64,3 @@ def main():
             elapse(12)
             print(f"{add.__name__:20}", *(f"{(now - then) / count:9.0f}"
                                           for now, then in zip(used(), before)), flush=True)
-
-
-if __name__ == "__main__":
-    main()

@@ -3,7 +3,6 @@ and how long a client that was connected before waits for its pings meanwhile: S
 Mosquitto, with the same certificate. All programs share the cores; the clients speak TLS by way of
 HAProxy.
 """
-import argparse
 import contextlib
 import json
 import os
@@ -15,6 +14,7 @@ import threading
 import time
 
 from tests.bench import brokers
+from tests.bench.options import option
 from tests.bench.tls import MOSQUITTO, SKALD, Bench
 from tools.testbed.packets import PINGREQ, connect
 
@@ -95,12 +95,10 @@ class Storm(Bench):
                     "p99 of the probe, ms": probe.stop()}
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--skald", default="build/skald")
-    parser.add_argument("--clients", type=int, default=10_000)
-    parser.add_argument("--rounds", type=int, default=3)
-    options = parser.parse_args()
+OPTIONS = [option("--clients", 10_000), option("--rounds", 3)]
+
+
+def main(options):
     brokers.raise_file_limit()
     rounds = {SKALD: [], MOSQUITTO: []}
     with tempfile.TemporaryDirectory(prefix="skald-bench-") as folder:
@@ -113,7 +111,3 @@ def main():
         ours, theirs = (statistics.median(one[row] for one in rounds[name]) for name in rounds)
         print(f"{row:32} {ours:10.2f} {theirs:10.2f}")
     return 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())

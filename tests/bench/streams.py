@@ -8,7 +8,6 @@
 
 100 connections of MQTT 3.1.1 publish at QoS 1, each for 100 devices in turn.
 """
-import argparse
 import concurrent.futures
 import contextlib
 import json
@@ -17,13 +16,13 @@ import random
 import socket
 import statistics
 import subprocess
-import sys
 import tempfile
 import time
 
 from tests.bench.inboxes import used_mb
-from tests.bench.queues import bystand, run_scenes
-from tools.testbed import ROOT, Client, Node, Server, check, elapse, equal, free_ports
+from tests.bench.options import option
+from tests.bench.queues import bystand
+from tools.testbed import Client, Node, Server, check, elapse, equal, free_ports
 from tools.testbed.node import NodeConfig
 from tools.testbed.packets import connect, puback, publish, subscribe
 
@@ -267,21 +266,4 @@ def nats(options):
 
 
 SCENES = {"cost": cost, "readers": readers, "passing": passing, "nats": nats}
-
-
-def main():
-    parser = argparse.ArgumentParser(prog="./dev bench streams", description=__doc__,
-                                     formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("scenes", nargs="*", metavar="SCENE", help="all, if none is named")
-    parser.add_argument("--skald", default=os.path.join(ROOT, "build", "skald"))
-    parser.add_argument("--nats", metavar="PROGRAM", help="nats-server, 2.10 or newer")
-    parser.add_argument("--scale", type=float, default=1, help="of the work; gates stay")
-    options = parser.parse_args()
-    if unknown := set(options.scenes) - set(SCENES):
-        parser.error(f"no such scene: {', '.join(unknown)}")
-    Node.program = os.path.abspath(options.skald)
-    return run_scenes(SCENES, options)
-
-
-if __name__ == "__main__":
-    sys.exit(main())
+OPTIONS = [option("--nats", None, "nats-server, 2.10 or newer", metavar="PROGRAM")]

@@ -4,16 +4,15 @@ The load generator speaks plain TCP to HAProxy, which speaks TLS to the broker: 
 own CPU time is counted. Runs of the brokers take turns; stats are medians. Exits with 1 when a
 gate does not hold.
 """
-import argparse
 import json
 import os
 import socket
 import statistics
 import subprocess
-import sys
 import tempfile
 
 from tests.bench import brokers
+from tests.bench.options import option
 from tests.wire.certificates import Authority
 from tools.testbed import Node, Server
 from tools.testbed.packets import PINGREQ, connect
@@ -150,11 +149,10 @@ class Bench:
         return stats["broker_cpu_s_per_100k"] * 10
 
 
-def main():
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--skald", default="build/skald")
-    parser.add_argument("--rounds", type=int, default=3)
-    options = parser.parse_args()
+OPTIONS = [option("--rounds", 3)]
+
+
+def main(options):
     brokers.raise_file_limit()
     rounds = {SKALD: [], MOSQUITTO: []}
     with tempfile.TemporaryDirectory(prefix="skald-bench-") as folder:
@@ -170,7 +168,3 @@ def main():
         print(f"{row:32} {ours:10.1f} {theirs:10.1f} {ours / theirs:7.2f} {gate:6.2f}"
               f"{'' if ours <= gate * theirs else '  FAILED'}")
     return 1 if failed else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())

@@ -1,18 +1,18 @@
 """`./dev bench weather`: a cluster on bad days without a death, at full size and with a stopwatch.
 It fails when a figure misses its bound. All scenes take about half an hour; WORD picks some.
 """
-import argparse
 import collections
 import contextlib
 import glob
 import json
 import os
-import resource
 import statistics
 import subprocess
 import sys
 import time
 
+from tests.bench.brokers import raise_file_limit
+from tests.bench.options import option
 from tests.wire.certificates import Authority
 from tests.wire.cluster import scenes
 from tests.wire.harness import MB, preloaded
@@ -247,23 +247,17 @@ SCENES = {"slow-reader": slow_reader, "replacement": replacement, "slow-disk": s
           **{f"overload-{load.__name__}-{sync_ms}":
              lambda options, load=load, sync_ms=sync_ms: overload(options, load, sync_ms)
              for load in (devices, tls_devices, publishers) for sync_ms in (0, 15)}}
+OPTIONS = [
+    option("word", None, "of " + ", ".join(SCENES), nargs="*", metavar="WORD"),
+    option("--rounds", 10, "replacements"),
+    option("--seconds", 60, "of each overload"),
+    option("--megabytes", 2048, "of the range that is copied"),
+]
 
 
-def main():
-    parser = argparse.ArgumentParser(prog="./dev bench weather", description=__doc__)
-    parser.add_argument("word", nargs="*", metavar="WORD", help="of " + ", ".join(SCENES))
-    parser.add_argument("--skald", default=Node.program)
-    parser.add_argument("--rounds", type=int, default=10, help="replacements")
-    parser.add_argument("--seconds", type=int, default=60, help="of each overload")
-    parser.add_argument("--megabytes", type=int, default=2048, help="of the range that is copied")
-    options = parser.parse_args()
-    Node.program = options.skald
-    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+def main(options):
+    raise_file_limit()
     for name, scene in SCENES.items():
         if any(word in name for word in options.word or [""]):
             scene(options)
     return 1 if MISSED else 0
-
-
-if __name__ == "__main__":
-    sys.exit(main())
