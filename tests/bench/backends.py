@@ -17,7 +17,7 @@ import time
 
 from tests.bench.options import old_build, option
 from tests.wire.admin.served import Served
-from tools.testbed import ROOT, Node
+from tools.testbed import Node
 
 BATCH = 100
 TARGETS = {1: 0.5, BATCH: 0.05}

@@ -25,8 +25,7 @@ from tests.wire.distance import scenes
 from tests.wire.distance.scenes import PERSISTENT, leaders, recover, store, three_nodes
 from tests.wire.messages import leave
 from tests.wire.messages import take_one as take
-from tools.testbed import (READY, ROOT, Node, Skip, WireError, ask, check, elapse, equal, fleet,
-                           until)
+from tools.testbed import READY, Node, WireError, ask, check, elapse, equal, fleet, until
 from tools.testbed.network import Network
 from tools.testbed.packets import PUBACK, RECEIVE_MAXIMUM, prop, puback, publish, suback, subscribe
 from tools.testbed.sites import HostedCluster

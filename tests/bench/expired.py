@@ -15,7 +15,7 @@ import time
 from tests.bench.options import option
 from tests.wire.messages import KEPT
 from tests.wire.sessions.backlog import Site, disk_bytes
-from tools.testbed import LONG, Node, check, elapse, equal
+from tools.testbed import LONG, check, elapse, equal
 from tools.testbed.packets import connect, prop, puback, publish
 
 MOST_WAIT_S, MOST_SHARE, WITHIN_S = 0.25, 0.2, 180

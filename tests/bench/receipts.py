@@ -13,7 +13,7 @@ import urllib.parse
 
 from tests.bench.options import option
 from tests.wire.admin.served import make_token
-from tools.testbed import ROOT, Cluster, Node, WireError, elapse, until
+from tools.testbed import Cluster, WireError, elapse, until
 from tools.testbed.packets import PUBLISH, puback, subscribe
 
 DEVICES = 100

@@ -11,7 +11,7 @@ from tests.bench.brokers import raise_file_limit
 from tests.bench.options import option
 from tests.wire.cluster.capacity import EVEN_S, Growing, grow_and_shrink, lose_edges
 from tests.wire.cluster.helpers import metrics
-from tools.testbed import Node, check, elapse, fleet, until
+from tools.testbed import check, elapse, fleet, until
 from tools.testbed.packets import publish
 
 PAIRS = 900

@@ -11,7 +11,7 @@ from tests.bench.options import option
 from tests.wire.cluster.helpers import Zoned
 from tests.wire.messages import leave
 from tests.wire.sessions.helpers import durable
-from tools.testbed import Node, ask, check, ctl, elapse, equal, until
+from tools.testbed import ask, check, ctl, elapse, equal, until
 from tools.testbed.packets import puback, publish, suback, subscribe
 from tools.testbed.roamers import Roamers
 

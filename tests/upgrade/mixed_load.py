@@ -3,16 +3,16 @@ stream, a sink, a bridge and the records of operators. It notes what was acknowl
 looks for all of that."""
 import collections
 import contextlib
+import functools
 import itertools
 import random
-import threading
 
 from tests.mqtt.sink.real.cases import sink_table
 from tests.wire.auth.guarded import user
 from tests.wire.messages import acked
-from tools.testbed import READY, Client, WireError, ask, ctl, elapse, equal, until
-from tools.testbed.packets import (SESSION_EXPIRY, connect, disconnect, prop, puback, unsuback,
-                                   unsubscribe)
+from tools.testbed import READY, WireError, ask, ctl, elapse, equal, until
+from tools.testbed.load import Load
+from tools.testbed.packets import disconnect, unsuback, unsubscribe
 
 PAUSE = 0.2  # seconds between two steps of one kind
 # The filter of each persistent session that must get something. Only the workers stay connected.
@@ -30,12 +30,18 @@ def configuration(target, far):
             sink_table(target, tenant="mixed", filter="job/#"))
 
 
-class MixedLoad:
+def keys_of(message):
+    return {"/".join(message.topic.split("/")[-2:])}
+
+
+class MixedLoad(Load):
     """`owed` and `got` hold the last two levels of topics, by reader. `target` is that of the
     sink, and `far` the node at the other end of the bridge."""
 
     def __init__(self, cluster, target, far):
-        self.cluster, self.target, self.running = cluster, target, True
+        super().__init__(lambda: ("127.0.0.1", random.choice(cluster.configs).port),
+                         user_name="mixed/load", password="sesame")
+        self.cluster, self.target = cluster, target
         self.owed, self.got = collections.defaultdict(set), collections.defaultdict(set)
         for name, filter_ in {**WORKERS, **READERS}.items():
             with self.client(name) as client:
@@ -44,45 +50,24 @@ class MixedLoad:
         until(self.is_bridged, "the bridge is up", READY)
         steps = [self.job, self.session, self.retained, self.will, self.record]
         self.done = dict.fromkeys(steps, 0)
-        self.threads = [threading.Thread(target=self.repeat, args=[step]) for step in steps]
-        self.threads += [threading.Thread(target=self.work, args=[name]) for name in WORKERS]
-        for thread in self.threads:
-            thread.start()
-
-    @contextlib.contextmanager
-    def client(self, name, index=None, clean=False, **options):
-        config = self.cluster.configs[random.randrange(3) if index is None else index]
-        with contextlib.closing(Client(config.port)) as client:
-            expiry = b"" if clean else prop(SESSION_EXPIRY, 3600)
-            equal(client.ask(connect(name, 5, clean, properties=expiry, user_name="mixed/load",
-                                     password="sesame", **options)).reason, 0, "CONNACK")
-            yield client
+        for step in steps:
+            self.repeat(functools.partial(self.advance, step, itertools.count()))
+        for name in WORKERS:
+            self.repeat(functools.partial(self.work, name), functools.partial(self.client, name))
 
     def is_bridged(self):
         with self.client("jobs", clean=True) as client:
             acked(client, "job/first", "job")
         return self.bridged.readable(1)
 
-    def repeat(self, step):
-        for number in itertools.takewhile(lambda _: self.running, itertools.count()):
-            with contextlib.suppress(OSError, WireError):  # its node is down
-                step(number)
-                self.done[step] += 1
-            elapse(PAUSE)
+    def advance(self, step, numbers, _):
+        step(next(numbers))
+        self.done[step] += 1
+        elapse(PAUSE)
 
-    def take(self, name, client):
-        message = client.next()
-        equal(message.type, 3, "the type of the packet")
-        self.got[name].add("/".join(message.topic.split("/")[-2:]))
-        client.send(puback(message.packet_id))
-
-    def work(self, name):
-        while self.running:
-            with contextlib.suppress(OSError, WireError), self.client(name) as client:
-                while self.running:
-                    if client.data or client.readable(PAUSE):
-                        self.take(name, client)
-            elapse(PAUSE)
+    def work(self, name, client):
+        if client.data or client.readable(PAUSE):
+            self.got[name] |= keys_of(self.take(client))
 
     def job(self, number):
         with self.client("jobs", clean=True) as client:
@@ -109,7 +94,8 @@ class MixedLoad:
 
     def will(self, number):
         node = self.cluster.nodes[number % 3]
-        with self.client(f"will-{number}", number % 3, clean=True,
+        with self.client(f"will-{number}", clean=True,
+                         address=("127.0.0.1", self.cluster.configs[number % 3].port),
                          will=(f"will/{number}", "gone", 1, False, b"")) as client:
             client.send(disconnect(5, 4))  # with its will
             client.expect_end()
@@ -125,25 +111,19 @@ class MixedLoad:
         for step, before in list(self.done.items()):
             until(lambda: self.done[step] >= before + steps, f"steps of {step.__name__}", READY)
 
-    def stop(self):
-        self.running = False
-        for thread in self.threads:
-            thread.join()
-
     def verify(self):
         """After stop(). Returns a line about what was found."""
         until(lambda: self.owed["worker"] <= {row[1] for row in self.target.rows()},
               "the sink's target has all jobs", READY)
-        while not self.owed["worker"] <= self.got["bridge"]:
-            self.take("bridge", self.bridged)
+        equal(self.read(self.bridged, self.owed["worker"], keys_of), set(), "lost for the bridge")
         for name in self.owed["users"]:
             listed = ask(self.cluster.data(0), "users", name)["users"]
             self.got["users"] |= {one["name"] for one in listed}
         for name, owed in self.owed.items():
+            missing = owed - self.got[name]
             with contextlib.suppress(WireError), self.client(name) as client:
                 if name == "retained":
                     client.subscribe(("state/#", 1))
-                while not owed <= self.got[name]:
-                    self.take(name, client)
-            equal(owed - self.got[name], set(), f"lost for {name}")
+                missing = self.read(client, missing, keys_of)
+            equal(missing, set(), f"lost for {name}")
         return "none lost: " + ", ".join(f"{n} {step.__name__}" for step, n in self.done.items())

@@ -5,19 +5,15 @@ Each flow has set_up(), write() for one more operation, and lost(), the numbers 
 import collections
 import concurrent.futures
 import contextlib
-import http.client
 import random
-import threading
 
-from tools.testbed import Client, WireError, check, elapse, equal, until
+from tools.testbed import check, elapse, equal, load, until
 from tools.testbed import packets as mqtt
 
 from .machine import PATIENCE
 
 SILENCE = 60  # seconds without a packet, after which a missing message counts as lost
 SMALL, MIXED, LARGE = (20, 200), (20, 200, 3000), (20, 3000, 100_000, 400_000)  # bytes
-# Clients try again after these. A wrong message is an AssertionError, which ends the test.
-BROKEN = (WireError, OSError, http.client.HTTPException)
 
 
 def patiently(action):
@@ -25,23 +21,20 @@ def patiently(action):
     for _ in range(4):
         try:
             return action()
-        except BROKEN as error:
+        except load.BROKEN as error:
             print(f"{action.__qualname__} tries again: {error}")
     return action()
 
 
 class Flow:
-    def __init__(self, service, name, sizes=SMALL, qos=1):
-        self.service, self.name, self.sizes, self.qos = service, name, sizes, qos
+    def __init__(self, whole, name, sizes=SMALL, qos=1):
+        """`whole` is the Load that the flow is a part of."""
+        self.whole, self.service = whole, whole.service
+        self.name, self.sizes, self.qos = name, sizes, qos
         self.number, self.acknowledged = 0, set()
 
     def connect(self, role="writer", persistent=True):
-        client = Client(self.service.machine.port)
-        client.socket.settimeout(SILENCE)
-        client.send(mqtt.connect(f"{self.name}-{role}", clean=not persistent,
-                                 properties=mqtt.prop(mqtt.SESSION_EXPIRY, 86400 * persistent)))
-        equal(client.next(SILENCE).reason, 0, "CONNACK")
-        return contextlib.closing(client)
+        return self.whole.client(f"{self.name}-{role}", clean=not persistent)
 
     def subscribe(self, client, topic_filter):
         client.send(mqtt.subscribe(1, (topic_filter, self.qos)))
@@ -70,14 +63,12 @@ class Flow:
         check(ack.type == mqtt.PUBACK and ack.reason < 0x80, f"{self.name}: {ack.data}")
         self.acknowledged.add(self.number)
 
-    def read(self, client, missing, covered=lambda number: {number}):
-        """Reads messages of QoS 1 until none is missing or none comes, and returns the missing."""
-        missing = set(missing)
-        while missing and (client.data or client.readable(SILENCE)):
-            if (packet := client.next(SILENCE)).type == mqtt.PUBLISH:
-                missing -= covered(self.number_of(packet))
-                client.send(mqtt.puback(packet.packet_id))
-        return missing
+    def read(self, topic_filter, covered=lambda number: {number}):
+        """The acknowledged numbers that a new subscriber does not get."""
+        with self.connect("reader", persistent=False) as client:
+            client.send(mqtt.subscribe(1, (topic_filter, 1)))
+            return self.whole.read(client, self.acknowledged,
+                                   lambda message: covered(self.number_of(message)), mqtt.SUBACK)
 
 
 class Session(Flow):
@@ -156,9 +147,7 @@ class Stream(Flow):
         self.service.machine.run(f"skald ctl stream add {self.name} '{self.name}/#'")
 
     def lost(self):
-        with self.connect("reader", persistent=False) as client:
-            client.send(mqtt.subscribe(1, (f"$replay/{self.name}/earliest/{self.name}/#", 1)))
-            return self.read(client, self.acknowledged)
+        return self.read(f"$replay/{self.name}/earliest/{self.name}/#")
 
 
 class Retained(Flow):
@@ -170,10 +159,7 @@ class Retained(Flow):
                             retain=True)
 
     def lost(self):
-        with self.connect("reader", persistent=False) as client:
-            client.send(mqtt.subscribe(1, (f"{self.name}/#", 1)))
-            return self.read(client, self.acknowledged,
-                             lambda number: set(range(number, 0, -self.TOPICS)))
+        return self.read(f"{self.name}/#", lambda number: set(range(number, 0, -self.TOPICS)))
 
 
 class Subscriptions(Flow):
@@ -215,12 +201,16 @@ class Commands(Flow):
         return {number for number in self.acknowledged if f"role{number}" not in found}
 
 
-class Load:
+class Load(load.Load):
+    dial_s, silence_s, pause_s, expiry_s = SILENCE, SILENCE, 0.5, 86400
+
     def __init__(self, service):
-        self.flows = [Session(service, "qos1", LARGE), ExactlyOnce(service, "qos2", MIXED, 2),
-                      Queue(service, "queue", LARGE), Stream(service, "stream", MIXED),
-                      Delayed(service, "delayed", MIXED), Retained(service, "retained", MIXED),
-                      Subscriptions(service, "subscriptions"), Commands(service, "commands")]
+        super().__init__(lambda: ("127.0.0.1", service.machine.port))
+        self.service = service
+        self.flows = [Session(self, "qos1", LARGE), ExactlyOnce(self, "qos2", MIXED, 2),
+                      Queue(self, "queue", LARGE), Stream(self, "stream", MIXED),
+                      Delayed(self, "delayed", MIXED), Retained(self, "retained", MIXED),
+                      Subscriptions(self, "subscriptions"), Commands(self, "commands")]
         for flow in self.flows:
             patiently(flow.set_up)
 
@@ -229,26 +219,17 @@ class Load:
         every other flow one. With `consume`, the sessions and the queue are read meanwhile."""
         goals = {flow: len(flow.acknowledged) + 1 for flow in self.flows}
         goals[self.flows[0]] += count - 1
-        has_ended = threading.Event()
-
-        def repeat(step, connect):
-            while not has_ended.wait(0.5):
-                with contextlib.suppress(*BROKEN), connect() as client:
-                    while not has_ended.is_set():
-                        step(client)
-
-        with concurrent.futures.ThreadPoolExecutor(2 * len(self.flows)) as pool:
-            running = [pool.submit(repeat, one.write, one.connect) for one in self.flows]
-            running += [pool.submit(repeat, one.consume, one.reader)
-                        for one in self.flows if consume and isinstance(one, Session)]
-            try:
-                until(lambda: all(len(flow.acknowledged) >= goal for flow, goal in goals.items()),
-                      "every flow gets its acks", PATIENCE)
-                interruption()
-            finally:
-                has_ended.set()
-            for one in running:
-                one.result()
+        self.running = True
+        try:
+            for flow in self.flows:
+                self.repeat(flow.write, flow.connect)
+                if consume and isinstance(flow, Session):
+                    self.repeat(flow.consume, flow.reader)
+            until(lambda: all(len(flow.acknowledged) >= goal for flow, goal in goals.items()),
+                  "every flow gets its acks", PATIENCE)
+            interruption()
+        finally:
+            self.stop()
 
     def acknowledged(self):
         return {flow.name: len(flow.acknowledged) for flow in self.flows}

@@ -13,6 +13,7 @@
     client.py      a blocking client
     crowd.py       thousands of impatient devices
     fleet.py       many persistent sessions that are away
+    load.py        clients that go on while nodes die, and miss nothing that was acknowledged
     debian.py      a fresh Debian in a folder
     files.py       reads or writes a whole file
     checks.py      expectations, and waits with a deadline

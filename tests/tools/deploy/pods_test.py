@@ -249,7 +249,8 @@ class Story:
     def late_wills(self):
         """A false will would have come by now, and a true one does come."""
         elapse(WILL_GRACE + 5)
-        self.load.connect("broken", will=True)[0].reset()
+        with self.load.device("broken") as client:
+            client.reset()
         until(lambda: b"broken" in self.load.wills, "the will of a broken connection")
         self.load.wills.remove(b"broken")
 
