@@ -10,6 +10,7 @@ in our words, and indented lines below it:
     unit <folder>: <suite>/<case>   a Boost.Test case of tests/<folder>
     golden <file>: <case>           a case of tests/golden/mqtt/<file>.txt, in one version at least
     wire <name>: <case>             test_<case> of tests/wire/*/<name>_test.py
+    script <folder>/<file>: <case>  a case of tests/scripts/<folder>/<file>.txt
     fuzz <name>                     tests/fuzz/<name>_fuzz.cc
     n/a <kind>: <reason>            does not apply; tests may show what meets who breaks it
     pending: <what is missing>      its tests wait for that
@@ -30,7 +31,7 @@ import tempfile
 HERE = os.path.dirname(os.path.abspath(__file__))
 TESTS = os.path.dirname(HERE)
 STATES = ("tested", "n/a", "pending", "untested", "failing")
-KINDS = ("unit", "golden", "wire", "fuzz")
+KINDS = ("unit", "golden", "wire", "script", "fuzz")
 
 # Section -> its last number in appendix B; those of 2.2.1 begin with 2 in 5.0.
 NUMBERS_311 = {
@@ -157,6 +158,9 @@ class Tests:
         if kind == "fuzz":
             there = os.path.exists(os.path.join(self.root, "fuzz", f"{name}_fuzz.cc"))
             return {""} if there else set()
+        if kind == "script":
+            path = os.path.join(self.root, "scripts", f"{name}.txt")
+            return set(re.findall(r"^case (.*)$", read(path) if os.path.exists(path) else "", re.M))
         path = (os.path.join(self.root, "golden", "mqtt", f"{name}.txt") if kind == "golden" else
                 wire_file(self.root, name))
         if not path or not os.path.exists(path):

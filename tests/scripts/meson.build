@@ -6,7 +6,7 @@ script_runner = executable('script',
   include_directories: root, implicit_include_directories: false, cpp_args: large_unit,
   link_whole: hot_units, link_with: sim_lib, override_options: cold_unit,
   dependencies: [allocator, commands, actors, sim_dependencies])
-foreach folder : ['admin']
+foreach folder : ['sessions']
   place = meson.current_source_dir() / folder
   test('scripts-' + folder, script_runner, args: [place], suite: 'scripts', timeout: 120)
   test('more scripts-' + folder, script_runner, args: [place, '--seed', '2', '--seeds', '2'],
