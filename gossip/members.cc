@@ -48,7 +48,7 @@ std::string encode(const Nodes& nodes) {
 Nodes decode_nodes(std::string_view bytes) {
   Nodes nodes;
   Reader reader(bytes);
-  while (!reader.rest().empty()) nodes.insert(NodeId{reader.be64()});
+  while (!reader.rest().empty()) nodes.insert(nodes.end(), NodeId{reader.be64()});
   return nodes;
 }
 

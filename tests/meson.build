@@ -9,13 +9,16 @@ python_env = {'PYTHONPATH': meson.project_source_root(), 'PYTHONDONTWRITEBYTECOD
 
 boost = declare_dependency(dependencies: dependency('boost', modules: ['unit_test_framework']),
   compile_args: '-DBOOST_TEST_DYN_LINK')
-test_main = declare_dependency(dependencies: boost,
+test_main = declare_dependency(dependencies: [allocator, boost],
   link_with: static_library('test_main', 'main.cc', dependencies: boost))
 # Optimising test cases takes longer than running them, unless they run a model with many seeds.
-boost_test = declare_dependency(dependencies: test_main, compile_args: '-O0')
+# But -O0 would also slow the code under test: of each template, the linker keeps the cases' copy.
+boost_test = declare_dependency(dependencies: test_main, compile_args: '-Og')
 boost_test_optimised = declare_dependency(dependencies: test_main, compile_args: '-O1')
 test_library = {'override_options': warm_unit, 'cpp_args': large_unit}
 
+# For tests that compute for long. They start first, so that they do not end last.
+long = {'priority': 2}
 # For tests that need the machine for themselves. They come last, because Meson lets all other tests
 # end before each of them.
 alone = {'is_parallel': false, 'priority': -1, 'suite': 'slow'}

@@ -132,11 +132,20 @@ Status MemoryEngine::flush() {
 Status MemoryEngine::compact(std::string_view, std::string_view) { return status_; }
 
 std::uint64_t MemoryEngine::approximate_bytes(std::string_view begin, std::string_view end) {
-  std::uint64_t bytes = 0;
-  for (auto at = map_->lower_bound(begin); at != map_->end() && at->first < end; ++at) {
-    bytes += at->first.size() + at->second.size();
-  }
-  return bytes;
+  if (end <= begin) return 0;
+  const auto sum = [](auto at, auto last) {
+    std::uint64_t bytes = 0;
+    for (; at != last; ++at) bytes += at->first.size() + at->second.size();
+    return bytes;
+  };
+  const auto first = map_->lower_bound(begin), last = map_->lower_bound(end);
+  // Most questions are about nearly all keys. Then the few others are quicker to sum.
+  constexpr int kFew = 32;
+  auto before = first, after = last;
+  for (int i = 0; i < kFew && before != map_->begin(); ++i) --before;
+  for (int i = 0; i < kFew && after != map_->end(); ++i) ++after;
+  if (before != map_->begin() || after != map_->end()) return sum(first, last);
+  return bytes_ - sum(before, first) - sum(last, after);
 }
 
 Status MemoryEngine::status() const { return status_; }

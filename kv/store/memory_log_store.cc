@@ -40,16 +40,20 @@ void MemoryLogStore::apply(const WriteSet& set) {
     }
     Log& log = logs_[write.who];
     log.log = log_after(std::move(log.log), write);
-    if (write.restart_at.has_value()) log.entries.clear();
+    const auto erase = [&log](auto at, auto last) {
+      for (; at != last; at = log.entries.erase(at)) log.bytes -= at->second.data.size();
+    };
+    if (write.restart_at.has_value()) erase(log.entries.begin(), log.entries.end());
     if (!write.entries.empty()) {
-      log.entries.erase(log.entries.lower_bound(write.entries.front().index), log.entries.end());
+      erase(log.entries.lower_bound(write.entries.front().index), log.entries.end());
     }
     for (const LogEntry& entry : write.entries) {
       counters_.bytes += entry.data.size();
       ++counters_.entries;
-      log.entries.emplace(entry.index, entry);
+      log.bytes += entry.data.size();
+      log.entries.emplace_hint(log.entries.end(), entry.index, entry);
     }
-    log.entries.erase(log.entries.begin(), log.entries.upper_bound(log.log.base.index));
+    erase(log.entries.begin(), log.entries.upper_bound(log.log.base.index));
   }
   for (const RecordWrite& write : set.records) {
     if (write.value.has_value()) {
@@ -99,9 +103,7 @@ LogCounters MemoryLogStore::counters() const { return counters_; }
 
 LogStore::Size MemoryLogStore::size() {
   Size size;
-  for (const auto& [who, log] : logs_) {
-    for (const auto& [index, entry] : log.entries) size.memory_bytes += entry.data.size();
-  }
+  for (const auto& [who, log] : logs_) size.memory_bytes += log.bytes;
   return size;
 }
 

@@ -35,6 +35,7 @@ class MemoryLogStore final : public LogStore {
   struct Log {
     ReplicaLog log;
     std::map<std::uint64_t, LogEntry> entries;
+    std::uint64_t bytes = 0;  // of their data
   };
 
   void apply(const WriteSet& set);

@@ -39,10 +39,10 @@ sim_lib = static_library('sim', sim_sources, include_directories: root,
   link_with: [sim_worlds_lib, sim_mqtt_lib], dependencies: sim_dependencies,
   kwargs: test_library)
 sim = executable('sim', files('main.cc'), include_directories: root, link_with: sim_lib,
-  dependencies: sim_dependencies)
+  dependencies: [allocator, sim_dependencies])
 test('sim cases', executable('sim_cases', files('cases/cases_test.cc'), case_sources,
   include_directories: root, link_with: sim_lib,
-  dependencies: [sim_dependencies, boost_test_optimised]), timeout: 300)
+  dependencies: [sim_dependencies, boost_test_optimised]), timeout: 300, kwargs: long)
 # The same with guards that can be switched off: ./dev sabotage
 # In this order, the linker finds the libraries with guards first.
 sabotage_dependencies = [range_sabotage, tenant_sabotage, retain_sabotage, broker_sabotage,

@@ -5,5 +5,5 @@ store_test = executable('store_test',
         'crash_recovery_test.cc', 'manifest_test.cc', 'write_cache_test.cc',
         'write_failure_test.cc'),
   include_directories: root, dependencies: [store, absl_hash, boost_test_optimised, threads])
-test('store', store_test, timeout: 600, suite: 'threads')
+test('store', store_test, timeout: 600, kwargs: long, suite: 'threads')
 executable('bench_store', files('bench_store.cc'), include_directories: root, dependencies: [store])

@@ -27,8 +27,14 @@ class Scheduler {
   std::uint64_t executed() const { return executed_; }
 
   void at(Micros time, Action action) {
-    heap_.push_back({std::max(time, now_), next_sequence_++, std::move(action)});
-    std::push_heap(heap_.begin(), heap_.end(), later);
+    if (free_slots_.empty()) {
+      free_slots_.push_back(actions_.size());
+      actions_.emplace_back();
+    }
+    actions_[free_slots_.back()] = std::move(action);
+    heap_.push_back({std::max(time, now_), next_sequence_++, free_slots_.back()});
+    free_slots_.pop_back();
+    std::push_heap(heap_.begin(), heap_.end(), std::greater());
   }
   void after(Micros delay, Action action) { at(now_ + delay, std::move(action)); }
 
@@ -39,13 +45,15 @@ class Scheduler {
       now_ = std::max(now_, end);
       return false;
     }
-    std::pop_heap(heap_.begin(), heap_.end(), later);
-    Event event = std::move(heap_.back());
+    std::pop_heap(heap_.begin(), heap_.end(), std::greater());
+    const Event event = heap_.back();
     heap_.pop_back();
     SKALD_ASSERT(event.time >= now_);
     now_ = event.time;
     ++executed_;
-    event.action();
+    const Action action = std::exchange(actions_[event.slot], nullptr);
+    free_slots_.push_back(event.slot);
+    action();
     return true;
   }
 
@@ -53,14 +61,16 @@ class Scheduler {
   struct Event {
     Micros time;
     std::uint64_t sequence;
-    Action action;
+    std::size_t slot;  // in actions_, so that the heap moves only plain numbers
+
+    bool operator>(const Event& other) const {
+      return time != other.time ? time > other.time : sequence > other.sequence;
+    }
   };
 
-  static bool later(const Event& a, const Event& b) {
-    return std::pair(a.time, a.sequence) > std::pair(b.time, b.sequence);
-  }
-
   std::vector<Event> heap_;
+  std::vector<Action> actions_;
+  std::vector<std::size_t> free_slots_;
   Micros now_ = 0;
   std::uint64_t next_sequence_ = 0;
   std::uint64_t executed_ = 0;

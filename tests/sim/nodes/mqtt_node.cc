@@ -331,8 +331,8 @@ void MqttNode::awake(Letter letter) {
 }
 
 void MqttNode::after(Micros delay, Letter letter) {
-  scheduler_.after(delay, [this, process = process_, letter = std::move(letter)] {
-    if (process == process_) awake(letter);
+  scheduler_.after(delay, [this, process = process_, letter = std::move(letter)]() mutable {
+    if (process == process_) awake(std::move(letter));
   });
 }
 
@@ -346,13 +346,14 @@ void MqttNode::post(Actor to, Letter letter) {
 void MqttNode::work(Actor actor) {
   // Usually handle several messages at once, as a thread with a full mailbox does.
   Micros busy = 0;
-  for (std::uint64_t n = 1 + random_.below(8); n > 0 && !mailboxes_[actor].empty(); --n) {
+  std::deque<Letter>& mailbox = mailboxes_[actor];
+  for (std::uint64_t n = 1 + random_.below(8); n > 0 && !mailbox.empty(); --n) {
     busy += options_.work_time;
-    const Letter letter = std::move(mailboxes_[actor].front());
+    const Letter letter = std::move(mailbox.front());
     letter();
-    mailboxes_[actor].pop_front();
+    mailbox.pop_front();
   }
-  if (mailboxes_[actor].empty()) return;
+  if (mailbox.empty()) return;
   after(busy + random_.below(options_.message_delay + 1), [this, actor] { work(actor); });
 }
 

@@ -1,7 +1,6 @@
 #include "tests/sim/nodes/mqtt_socket.h"
 
 #include <algorithm>
-#include <cstring>
 #include <utility>
 
 namespace skald::sim {
@@ -29,7 +28,7 @@ void MqttSocket::after(Micros delay, std::function<void()> what) {
 
 void MqttSocket::client_writes(std::string bytes) {
   if (client_ == nullptr) return;
-  sent_ += bytes;
+  sent_.insert(sent_.end(), bytes.begin(), bytes.end());
   read_later();
 }
 
@@ -85,8 +84,9 @@ void MqttSocket::read() {
   }
   const broker::Connection::Space space = connection_.space();
   const std::size_t n = std::min({space.size, sent_.size(), std::size_t{1} + random_.below(2000)});
-  std::memcpy(space.at, sent_.data(), n);
-  sent_.erase(0, n);
+  const auto end = sent_.begin() + static_cast<std::ptrdiff_t>(n);
+  std::copy(sent_.begin(), end, space.at);
+  sent_.erase(sent_.begin(), end);
   connection_.received(n);
 }
 

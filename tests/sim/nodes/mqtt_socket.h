@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <memory>
 #include <string>
@@ -65,7 +66,7 @@ class MqttSocket final : public broker::ClientTransport {
   const std::optional<std::string> user_ = client_->certified_user();
   Random random_;
   // From the client:
-  std::string sent_;  // written by the client, not yet read by the broker
+  std::deque<char> sent_;  // written by the client, not yet read by the broker
   bool closed_ = false;
   bool aborted_ = false;
   bool watched_ = true;
