@@ -34,12 +34,10 @@ WITH_TESTS = ["kv", "gossip", "balancers", "mqtt"]
 # Shells whose times no other node depends on: towards operators and other programs, and of the
 # process itself.
 OWN_TIMES = [f"actors/{name}" for name in (
-    "admin/*", "api/*", "bridge/*", "console/*", "http/*", "monitor/*", "net/*", "operations/*",
-    "backup/*", "sink/*", "state/blocking_ask.h",
-    "broker/authenticator.cc", "broker/connection_actor.*", "broker/connection_log.*",
-    "broker/*_queries.cc", "cluster/balancer_library.cc", "loop/alarm.h",
-    "node/rules_in_force.cc", "process/logging.cc", "state/core_actors.cc", "state/health.h",
-    "state/node_state.h", "store/log_writer.cc", "store/store_queries.cc")]
+    "admin/*", "api/*", "bridge/*", "console/*", "http/*", "monitor/*", "net/*", "backup/*",
+    "sink/*", "state/blocking_ask.h", "broker/authenticator.cc", "broker/connection_actor.*",
+    "broker/connection_log.*", "cluster/balancer_library.cc", "loop/alarm.h",
+    "node/rules_in_force.cc", "process/logging.cc", "state/core_actors.cc", "store/log_writer.cc")]
 
 Ban = collections.namedtuple("Ban", "rule pattern where but instead")
 # Patterns are searched line by line, with comments and the insides of strings blanked.
@@ -150,6 +148,9 @@ MAX_COLUMNS = 100
 MAX_FUNCTION_LINES = 70
 LISTED_FILE_LINES = 500
 MAX_FILE_LINES = 800
+# Lines of C++ in all files whose path begins so. The simulator runs no shell, so rules must not
+# gather there.
+MAX_SHELL_LINES = {"actors/": 27000, "actors/admin/admin_actor.": 300}
 SOURCES = (".h", ".cc", ".py", ".capnp")
 CITING = (".js", ".sh", ".toml", ".yaml", ".yml", ".service")  # these may cite documents, too
 MARKERS = ("FIXME", "TODO", "XXX")
@@ -305,6 +306,7 @@ class Tidy:
         self.folder_cycles("actors")
         self.folder_cycles("mqtt")
         self.broker_order()
+        self.shell_sizes()
         self.pages()
         self.citations()
 
@@ -447,6 +449,14 @@ class Tidy:
             for line, other in numbered(r'^#include "mqtt/broker/(\w+)/', code):
                 if other in BROKER[BROKER.index(folder) + 1:]:
                     self.complain("broker-order", path, line, f"{folder}/ must not know {other}/")
+
+    def shell_sizes(self):
+        for start, most in MAX_SHELL_LINES.items():
+            sizes = {path: text.count("\n") for path, text in self.code.items()
+                     if path.startswith(start)}
+            if sum(sizes.values()) > most:
+                self.complain("shell-size", max(sizes, key=sizes.get), 1, f"{start}* has "
+                              f"{sum(sizes.values())} lines, at most {most}: move rules to a core")
 
     def function_lengths(self, path):
         for name, line, length in functions(self.code[path], MAX_FUNCTION_LINES):

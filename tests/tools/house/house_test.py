@@ -72,6 +72,7 @@ REFUSED = [
     ("broker-order", "mqtt/broker/unlisted/a.cc", ""),
     ("broker-order", "mqtt/broker/a.cc", ""),
     ("actors-root", "actors/a.cc", ""),
+    ("shell-size", "actors/admin/admin_actor.cc", "\n" * 301),
     ("include-path", RAFT, '#include "raft.h"\n'),
     ("include-path", RAFT, '#include "absl/hash/hash.h"\n'),
     ("include-path", RAFT, '#include "kv/raft/no.h"\n'),
