@@ -28,12 +28,17 @@ void AdminActor::open() {
                   });
 }
 
+/// Ends all but the dispatcher, which other nodes may ask until this actor exits.
 void AdminActor::close() {
   jobs_.reset();
   backups_.reset();
-  dispatcher_.reset();
   socket_.reset();
   ticker_.reset();
+}
+
+void AdminActor::on_exit() {
+  close();
+  dispatcher_.reset();
 }
 
 Handlers AdminActor::make_handlers() {
@@ -44,8 +49,7 @@ Handlers AdminActor::make_handlers() {
           [take](ClusterInfo& info) { take(info); },
           [take](RangesInfo& info) { take(info); },
           [this](JournalWritten done) {
-            node_.journal->written(done.is_stored);  // also after the stop, for the next epoch
-            if (done.is_stored) input([&] { dispatcher_->write_journal(); });
+            input([&] { dispatcher_->on_journal_written(done.is_stored); });
           },
           [this](ApiAsked& asked) {
             const auto reply = [this, to = caf::actor_cast<caf::actor>(current_sender()),
@@ -63,7 +67,9 @@ Handlers AdminActor::make_handlers() {
               dispatcher_->ask(admin::decode_question(asked.question), asked.origin, reply);
             });
           },
-          [this](ConsoleOpened& opened) { input([&] { jobs_->console_opened(opened.answer); }); },
+          [this](ConsoleOpened& opened) {
+            if (jobs_) jobs_->console_opened(opened.answer);
+          },
           [this](const PeerFrames& frames) {
             for (const std::string& frame : frames.frames)
               input([&] { dispatcher_->on_frame(frames.from, frame); });
@@ -79,7 +85,6 @@ Handlers AdminActor::make_handlers() {
 }
 
 void AdminActor::input(const std::function<void()>& what) {
-  if (!dispatcher_) return;
   enter();
   what();
   carry_out();
@@ -102,7 +107,7 @@ void AdminActor::on_socket(std::uint64_t connection, const std::string& bytes) {
   if (client != nullptr && dispatcher_->admits(*client)) return lend(connection, *client);
   dispatcher_->ask(std::move(question), {admin::Origin::socket, "skald ctl on this machine"},
                    [this, connection](admin::Answer answer) {
-                     socket_->answer(connection, admin::encode(std::move(answer)));
+                     if (socket_) socket_->answer(connection, admin::encode(std::move(answer)));
                    });
 }
 
@@ -127,8 +132,11 @@ void AdminActor::carry_out() {
     for (const std::string& line : ready.audit_lines) log_audit(line);
     if (ready.journal) send(node_.loop_actors.front(), WriteJournal{std::move(*ready.journal)});
     for (auto& [to, command] : ready.commands) {
-      const caf::actor actor = actor_of(to);
-      actor ? send(actor, std::move(command)) : jobs_->run(to.kind, std::move(command));
+      if (const caf::actor actor = actor_of(to)) {
+        send(actor, std::move(command));
+      } else if (jobs_) {
+        jobs_->run(to.kind, std::move(command));
+      }
     }
     for (auto& [to, wanted] : ready.parts) send(actor_of(to), std::move(wanted));
     for (const auto& [to, wanted] : ready.statuses) send(actor_of(to), wanted);

@@ -27,13 +27,13 @@ class AdminActor final : public Pinned {
 
   const char* name() const override { return "admin"; }
   Handlers make_handlers() override;
-  void on_exit() override { close(); }
+  void on_exit() override;
 
  private:
   void open();
   void close();
   void tick();
-  /// Runs `what`, which calls the dispatcher, unless this actor has stopped.
+  /// Runs `what`, which calls the dispatcher, and carries out its Ready.
   void input(const std::function<void()>& what);
   void on_socket(std::uint64_t connection, const std::string& bytes);
   void lend(std::uint64_t connection, const admin::OpenClient& client);

@@ -170,6 +170,8 @@ void ClusterActor::command(const OperatorCommand& wanted) {
     return send(node_.stores[static_cast<std::size_t>(StoreKind::dist)],
                 RecordsWanted{std::move(changes), from, std::move(done)});
   }
+  if (wanted.command.is<admin::RaiseLevel>())  // it has changed nothing here
+    return send(caf::actor_cast<caf::actor>(from), std::move(done));
   carry_out([from, done](const Status& stored) mutable {
     if (!stored && done.answer.is<admin::Done>())
       done.answer = admin::Refused{stored.error().message};

@@ -12,6 +12,7 @@ class NodeView final : public admin::Node {
   explicit NodeView(NodeState& node) : node_(node) {}
 
   const config::Options& options() const override { return node_.options; }
+  NodeId id() const override { return node_.epoch.node; }
   LivenessEpoch epoch() const override { return node_.epoch; }
   std::size_t loops() const override { return node_.connections.size(); }
   bool has_cluster() const override { return node_.network != nullptr; }

@@ -71,6 +71,7 @@ void Dispatcher::hear_question(NodeId from, std::uint64_t number, std::string_vi
 
 /// Also gives the question its defaults.
 Status Dispatcher::check(Question& question, const Requester& by) const {
+  if (is_stopped_ && by.reach != Reach::part) return Error{"this node is stopping"};
   if (by.reach == Reach::node) {
     if (const Status own = check_concerns_edge(question, node_.id()); !own) return own;
   }
@@ -128,6 +129,8 @@ void Dispatcher::stop() {
   host_.journal().end_sums();
   host_.journal().add({journal::Kind::node, "it stops serving"}, node_.wall_ms());
   write_journal();
+  is_stopped_ = true;
+  own_.stop();
 }
 
 void Dispatcher::forget_requests(std::uint64_t before_us) {
@@ -138,8 +141,13 @@ void Dispatcher::forget_requests(std::uint64_t before_us) {
   });
 }
 
+void Dispatcher::on_journal_written(bool is_stored) {
+  host_.journal().written(is_stored);
+  if (is_stored) write_journal();
+}
+
 void Dispatcher::write_journal() {
-  if (!node_.state().has_loops()) return;
+  if (is_stopped_ || !node_.state().has_loops()) return;
   if (journal::Batch batch = host_.journal().take(); !batch.empty())
     ready_.journal = std::move(batch);
 }

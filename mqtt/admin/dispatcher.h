@@ -41,15 +41,14 @@ class Dispatcher {
   void take(PartInfo info) { calls_.take(std::move(info)); }
   void take(ClusterInfo info) { status_.take(std::move(info)); }
   void take(RangesInfo info) { status_.take(std::move(info)); }
-  /// Call it when a batch of the journal is stored, after journal::Buffer::written().
-  void write_journal();
+  void on_journal_written(bool is_stored);
   void on_frame(NodeId from, std::string_view frame);
   void on_peer(NodeId node, bool is_connected) { calls_.on_peer(node, is_connected); }
   void not_sent(NodeId to) { calls_.not_sent(to); }
   /// Call it once a second.
   void tick();
-  /// Gives up all requests, and writes the journal for the last time. Destroy this object once its
-  /// Ready is carried out.
+  /// Gives up all requests, and writes the journal for the last time. While the node hands over its
+  /// ranges and clients, the dispatcher still answers other nodes.
   void stop();
 
   Ready take_ready() { return std::exchange(ready_, {}); }
@@ -67,6 +66,7 @@ class Dispatcher {
   Status check(Question& question, const Requester& by) const;
   void dispatch(Result<Question> question, const Requester& by);
   void forget_requests(std::uint64_t before_us);
+  void write_journal();
   bool is_edge() const { return node_.options().node.role == config::NodeRole::edge; }
 
   const Node& node_;
@@ -75,6 +75,7 @@ class Dispatcher {
   AuditLog audit_{node_, host_.journal(), ready_.audit_lines};
   std::map<std::uint64_t, Request> requests_;
   std::uint64_t last_request_ = 0;
+  bool is_stopped_ = false;
   Calls calls_;
   StatusRounds status_{node_, host_, ready_};
   OwnOperations own_{node_, host_, calls_, status_};

@@ -32,8 +32,9 @@ class Node {
  public:
   /// Those of the node's start.
   virtual const config::Options& options() const = 0;
+  virtual NodeId id() const = 0;
+  /// Requires: state().has_loops(), or a call from a loop.
   virtual LivenessEpoch epoch() const = 0;
-  NodeId id() const { return epoch().node; }
   virtual std::size_t loops() const = 0;
   /// Requires: state().has_stores().
   virtual bool has_cluster() const = 0;

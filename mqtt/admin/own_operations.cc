@@ -137,8 +137,9 @@ void OwnOperations::handle(SinkCommand& command, const Requester& by) {
 
 /// True if an own client may connect to the tenant. Otherwise refuses the request.
 bool OwnOperations::admits(const std::string& tenant, const Reply& reply) const {
-  const Status known =
-      may_be_tenant(tenant) ? check_tenant_may_exist(tenant, node_) : Error{"invalid tenant name"};
+  const Status known = is_stopped_             ? Error{"this node is stopping"}
+                       : may_be_tenant(tenant) ? check_tenant_may_exist(tenant, node_)
+                                               : Error{"invalid tenant name"};
   if (!known) reply(Refused{known.error().message});
   return known.ok();
 }
@@ -296,6 +297,12 @@ void OwnOperations::run(Question question, const Requester& by) {
   with_operation(question, [&]<class Q>(Q& one) {
     if constexpr (Q::kInfo.handler.way == Handler::admin) handle(one, by);
   });
+}
+
+void OwnOperations::stop() {
+  is_stopped_ = true;
+  clients_.clear();
+  publishers_.close();
 }
 
 void OwnOperations::tick() {

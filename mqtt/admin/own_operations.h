@@ -42,6 +42,8 @@ class OwnOperations {
   void run(Question question, const Requester& by);
   void use_records(Question question, const Requester& by);
   void tick();
+  /// Closes the own clients, and opens no more.
+  void stop();
 
  private:
   using AnswerOf = std::function<Answer(const std::vector<client::Publisher::Outcome>&)>;
@@ -64,6 +66,7 @@ class OwnOperations {
   StatusRounds& status_;
   client::Publishers publishers_;
   std::vector<std::unique_ptr<client::OperatorClient>> clients_;
+  bool is_stopped_ = false;
   std::uint64_t sink_test_ = 0;  // the call of the latest test of a sink
 };
 

@@ -45,7 +45,7 @@ struct Ready {
   };
 
   std::vector<std::string> audit_lines;  ///< for the log
-  /// For the first loop. Tell the outcome to journal::Buffer::written().
+  /// For the first loop. Tell the outcome to Dispatcher::on_journal_written().
   std::optional<journal::Batch> journal;
   // Pass the answers to these three to Dispatcher::take().
   std::vector<std::pair<Executor, OperatorCommand>> commands;

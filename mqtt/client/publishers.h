@@ -21,6 +21,11 @@ class Publishers {
                Publisher::Done done);
   /// Call about once a second.
   void tick();
+  /// Closes all connections. Their open requests get no answer.
+  void close() {
+    newest_.clear();
+    links_.clear();
+  }
 
  private:
   struct Link {

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 #include <optional>
@@ -309,12 +310,16 @@ int skald::tools::run_program(int argc, char** argv) {
   SalvageArguments salvage;
   const CLI::App* salvage_command = add_salvage_command(app, salvage);
   // These two have a hundred subcommands each, which would slow the start of all others.
+  const auto needs = [&](std::string_view command) {
+    return std::count(argv, argv + argc, command) > 0;
+  };
   CtlArguments ctl;
   const CLI::App* ctl_command =
-      is("ctl") ? add_ctl_command(app, ctl, words) : app.add_subcommand("ctl", kCtlHelp);
+      needs("ctl") ? add_ctl_command(app, ctl, is("ctl") ? words : std::vector<std::string>())
+                   : app.add_subcommand("ctl", kCtlHelp);
   ConsoleArguments console;
-  const CLI::App* console_command = is("console") ? add_console_command(app, console)
-                                                  : app.add_subcommand("console", kConsoleHelp);
+  const CLI::App* console_command = needs("console") ? add_console_command(app, console)
+                                                     : app.add_subcommand("console", kConsoleHelp);
   app.add_subcommand("bench", "put load on an MQTT broker, measure it and verify the deliveries");
   reject_empty_values(app);
   if (argc > 1 && *argv[1] != '-' && is_unknown_command(app, argv[1])) return 1;

@@ -171,6 +171,7 @@ void MqttNode::crash() {
   receivers_.reset();
   in_memory_sessions_.reset();
   stuck_ = {};
+  stories_.clear();
   retained_.reset();
 }
 
@@ -452,8 +453,10 @@ void MqttNode::create_loops() {
                             .in_memory_sessions = alone() && options_.has_in_memory_sessions
                                                       ? in_memory_sessions_.get()
                                                       : nullptr,
-                            .fleet = fleet};
+                            .fleet = fleet,
+                            .stories = stories_[index]};
     loop.broker = std::make_unique<broker::Broker>(node, index, wall_us() / 1000);
+    stories_[index] = loop.broker->stories();
   }
   for (const auto& store : stores_) {
     store->tell([this](stores::Service& service) { service.serve(epoch_); });

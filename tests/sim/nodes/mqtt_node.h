@@ -502,7 +502,8 @@ class MqttNode final : private broker::Shared {
   bool is_disk_low_ = false;  // it had reached its reserve at the last measurement
   std::shared_ptr<const retain::Messages> retained_;
   std::uint64_t retained_version_ = 0;
-  std::map<std::uint16_t, broker::RetainedWrites> retained_writes_;  // by loop
+  std::map<std::uint16_t, broker::RetainedWrites> retained_writes_;    // by loop
+  std::map<std::uint16_t, std::shared_ptr<broker::Stories>> stories_;  // likewise
   std::uint16_t loops_past_wills_ = 0;
   class ClientLog;
   std::unique_ptr<tenant::StorageBudgets> budgets_;

@@ -186,8 +186,7 @@ void MqttNode::Admin::carry_out() {
     if (ready.journal) {
       node_.call_broker([this, batch = *ready.journal](broker::Broker& broker) {
         broker.journal().write(batch, [this](bool is_stored) {
-          journal().written(is_stored);
-          if (is_stored) tell(&admin::Dispatcher::write_journal);
+          tell([is_stored](admin::Dispatcher& to) { to.on_journal_written(is_stored); });
         });
       });
     }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "kv/timing.h"
+#include "tests/sim/nodes/node_admin.h"
 #include "tests/sim/nodes/node_monitor.h"
 #include "tests/sim/nodes/store_shell.h"
 
@@ -95,6 +96,7 @@ void MqttNode::Control::stop(Letter then) {
   on_stopped_ = std::move(then);
   node_.serves_ = false;
   if (node_.on_stopping) node_.on_stopping();
+  if (node_.admin_) node_.admin_->tell(&admin::Dispatcher::stop);
   if (state_.phase != node::Phase::serving) return;  // the node is already closing its clients
   tell_lifecycle([](node::Lifecycle& lifecycle) { lifecycle.stop(); });
 }

@@ -20,6 +20,7 @@ class MqttNode::View final : public admin::Node {
   explicit View(MqttNode& node) : node_(node) {}
 
   const config::Options& options() const override { return node_.options_.config; }
+  NodeId id() const override { return node_.id_; }
   LivenessEpoch epoch() const override { return node_.epoch_; }
   std::size_t loops() const override { return node_.options_.loops; }
   bool has_cluster() const override { return !node_.alone(); }
