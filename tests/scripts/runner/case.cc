@@ -16,6 +16,24 @@ void write_file(const std::string& name, const std::string& text) {
     throw ScriptError("cannot write " + name + "; a name has no folder");
 }
 
+/// Replaces each {TEXT*N} by N times that text.
+std::string expanded(std::string text) {
+  for (std::size_t star = text.find('*'); star != text.npos; star = text.find('*', star + 1)) {
+    const std::size_t begin = text.find_last_of("{}", star);
+    const std::size_t end = text.find_first_not_of("0123456789", star + 1);
+    if (begin == text.npos || text[begin] != '{' || end == text.npos || end == star + 1 ||
+        text[end] != '}')
+      continue;
+    std::string all;
+    for (auto left = Words::number_in(text.substr(star + 1, end - star - 1), 1 << 24); left > 0;
+         --left)
+      all += text.substr(begin + 1, star - begin - 1);
+    text.replace(begin, end + 1 - begin, all);
+    star = begin + all.size() - 1;
+  }
+  return text;
+}
+
 /// Drops empty lines and trailing spaces, and counts equal lines that follow each other.
 Lines compacted(const Lines& lines) {
   Lines out;
@@ -41,6 +59,8 @@ Lines Case::run(const Step& step) {
       for (std::string& word : filter) word = replaced(word, name, value);
     }
   }
+  input = expanded(input);
+  for (std::string& word : line.words) word = expanded(word);
   if (line.words.empty()) throw ScriptError("the command is missing");
   const bool takes_time = line.words.front() != "file" && line.words.front() != "later";
   const std::optional<Outcome> own = execute(line.words, input, line.waits);

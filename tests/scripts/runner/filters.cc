@@ -96,6 +96,7 @@ Lines columns(const Lines& lines, const Lines& names) {
     }
     for (std::string& row : rows) row.resize(width + 2, ' ');
   }
+  for (std::string& row : rows) row.erase(row.find_last_not_of(' ') + 1);
   rows.insert(rows.end(), below, end);
   return rows;
 }
@@ -186,6 +187,8 @@ Lines filtered(Lines lines, Words words, Variables& variables) {
                            : Lines(lines.end() - kept, lines.end());
   } else if (name == "sort") {
     std::ranges::sort(lines);
+  } else if (name == "uniq") {
+    lines.erase(std::unique(lines.begin(), lines.end()), lines.end());
   } else if (name == "count") {
     lines = {std::to_string(lines.size())};
   } else if (name == "set") {
