@@ -2,7 +2,6 @@
 https_test.py has the same over TLS."""
 import json
 import re
-import signal
 
 from tests.wire.admin.hostile_peers import REQUESTS, besiege
 from tests.wire.admin.served import Served, Stream, operations, send
@@ -86,44 +85,15 @@ def test_the_openapi_document_is_complete():
 
 
 @OWN
-def test_questions_and_commands():
+def test_a_command_and_a_question():
+    """tests/scripts/api has more."""
     with Served() as broker:
-        hostile = '<img src=x onerror="alert(1)">&/../%2e'
-        for number in range(5):
-            broker.client(f"meter-{number}")
-        away = broker.subscriber(("home/#", 1), name=hostile)
-        found = broker.ask("clients", prefix="meter-", limit=2)
-        equal([one["name"]["id"] for one in found["clients"]], ["meter-0", "meter-1"], "a page")
-        equal(found["more"], True, "more")
-        last = found["clients"][-1]["name"]
-        found = broker.ask("clients", prefix="meter-", limit=9, after_tenant=last["tenant"],
-                           after_id=last["id"])
-        equal([one["name"]["id"] for one in found["clients"]], ["meter-2", "meter-3", "meter-4"])
-        equal(broker.ask("client", id=hostile)["client"][0]["name"]["id"], hostile)
-        found = broker.ask("route", topic="home/door")["receivers"]
-        equal([(one["client"], one["filter"]) for one in found], [(hostile, "home/#")], "route")
-
-        status, answer = broker.command("publish", topic="home/door", payload="öffen", retain=True)
-        equal((status, answer["text"]), (200, "published"))
-        check("öffen".encode() in away.receive(), "the message")
-        kept = broker.ask("retained", filter="home/+")["messages"]
-        equal([(one["topic"], one["payload"]) for one in kept], [("home/door", "öffen")])
+        reader = broker.subscriber(("home/#", 1))
         status, _, _ = broker.raw("POST", "/api/publish?topic=home/bytes&qos=0", broker.token,
                                   b"\0\xff", Content_Type="application/octet-stream")
         equal(status, 200, "bytes")
-        check(away.receive().endswith(b"\0\xff"), "the bytes")
-
-        equal(broker.command("disconnect", id="meter-0")[0], 200)
-        until(lambda: not broker.ask("client", id="meter-0")["client"], "it is gone")
-        status, answer = broker.command("disconnect", id="meter-0")
-        equal((status, answer["error"]["message"]), (409, "no such client is connected"))
-        status, answer = broker.command("publish", topic="a/#")
-        equal((status, answer["error"]["code"]), (409, "refused"))
-        status, answer = broker.call("GET", "client", broker.token)
-        equal((status, answer["error"]["message"]), (400, '"id" is missing'))
-        equal(broker.call("GET", "nothing", broker.token)[0], 404)
-        equal(broker.call("POST", "status", broker.token)[0], 405)
-        until(lambda: broker.ask("stats")["nodes"][0]["clients"] >= 4, "stats of this second")
+        check(reader.receive().endswith(b"\0\xff"), "the bytes")
+        until(lambda: broker.ask("stats")["nodes"][0]["clients"] >= 1, "stats of this second")
         check(broker.ask("stats")["nodes"][0]["memory_bytes"] > MB, "memory")
         broker.wait_for_log('audit: publish .* by the token "ops"')
 
@@ -155,21 +125,6 @@ def test_messages_are_followed_live():
             one.close()
         until(lambda: not broker.ask("route", topic="home/a")["receivers"], "it has gone")
         equal(broker.call("GET", "messages", broker.token, filter="a/#/b")[0], 400)
-
-
-@OWN
-def test_tokens_change_with_a_reload():
-    with Served() as broker:
-        equal(broker.call("GET", "status", broker.token)[0], 200)
-        broker.write([broker.reader_entry])
-        broker.process.send_signal(signal.SIGHUP)
-        until(lambda: broker.call("GET", "status", broker.token)[0] == 401, "it is revoked")
-        equal(broker.call("GET", "status", broker.reader_token)[0], 200)
-        broker.write([])
-        broker.process.send_signal(signal.SIGHUP)
-        until(lambda: broker.call("GET", "status", broker.reader_token)[0] == 403, "no tokens")
-        answer = broker.call("GET", "status", broker.reader_token)[1]["error"]
-        check("`skald token`" in answer["message"], "what to do")
 
 
 @OWN

@@ -1,14 +1,11 @@
-"""The HTTP API as backends use it: kept connections, many at once, batches and properties."""
-import base64
+"""The HTTP API as backends use it: kept connections, and many requests at once."""
 import concurrent.futures
 import json
 import socket
 
-from tests.wire.admin.api_site import Site
 from tests.wire.admin.served import Secure, Served, send
 from tests.wire.harness import OWN, main, memory, slow
-from tools.testbed import check, equal, until
-from tools.testbed.packets import prop, publish, user
+from tools.testbed import check, equal
 
 
 def post(link, token, operation, **parameters):
@@ -87,57 +84,6 @@ def test_probes_have_room_beside_any_number_of_backends():
         equal({post(link, broker.token, "publish", topic="a")[0] for link in kept}, {200})
         for one in links + silent:
             one.close()
-
-
-@OWN
-def test_all_properties_arrive():
-    sent = (prop(0x01, 1) + prop(0x03, "text/plain") + prop(0x08, "answers/7") + prop(0x09, b"id")
-            + user("a", "1") + user("a", "x=y"))
-    with Site(1) as site:
-        reader, token = site.node.subscriber("to"), site.tokens["operate"]
-        message = {"topic": "to", "payload": base64.b64encode(b"hello").decode(), "qos": 0,
-                   "encoding": "base64", "payload_is_utf8": True, "content_type": "text/plain",
-                   "response_topic": "answers/7", "correlation_data": "aWQ=",
-                   "user_properties": [{"name": "a", "value": one} for one in ("1", "x=y")]}
-        equal(site.api.call("POST", "publish", token, **message)[0], 200)
-        equal(site.api.call("POST", "publish-batch", token, messages=[message])[0], 200)
-        site.ctl("publish", "--user-property", "a=1", "--user-property", "a=x=y", "to", "hello",
-                 "--utf8", "--content-type", "text/plain", "--response-topic", "answers/7",
-                 "--correlation-data", "id")
-        for _ in range(3):
-            reader.expect(publish("to", b"hello", properties=sent))
-        site.ctl("publish", "kept", "x", "--retain", "--message-expiry-s", "600")
-        (kept,) = site.ask("retained")["messages"]
-        equal(kept["expires_ms"] - kept["received_ms"], 600_000)
-        for key, wrong in (("response_topic", "a/#"), ("content_type", "\0"), ("payload", "?"),
-                           ("message_expiry_s", 1 << 32), ("encoding", "hex"), ("topic", "a\0"),
-                           ("user_properties", [{"name": "\0"}])):
-            status, answer = site.api.call("POST", "publish-batch", token,
-                                           messages=[message, {**message, key: wrong}])
-            text = answer["error"]["message"]
-            check(status == 409 and text.startswith("messages[1]") and key in text, text)
-        site.ctl("publish", "to", "last")
-        equal(reader.next().payload, b"last", "nothing of an invalid batch is published")
-
-
-@OWN
-def test_a_refused_message_harms_no_other():
-    with Site(1, "[tenant.default]\nMsgPubPerSec = 5\nMaxUserPayloadBytes = 100\n") as site:
-        reader, link = site.node.subscriber("to"), site.api.link()
-
-        def batch(*messages):
-            status, answer = post(link, site.tokens["operate"], "publish-batch", messages=messages)
-            equal(status, 200, answer)
-            return (answer["published"], answer["without_subscribers"],
-                    [(one["index"], one["reason"].split()[-1]) for one in answer["failed"]])
-        many = [{"topic": "to", "payload": str(number)} for number in range(500)]
-        equal(batch({"topic": "to", "payload": "x" * 101}, {"topic": "$SYS/a"}, {"topic": "other"},
-                    *many), (501, 1, [(0, "packet_too_large"), (1, "not_authorized")]))
-        equal([int(reader.next().payload) for _ in many], list(range(500)))
-        site.ctl("limit", "default", "MaximumQoS", "1")
-        until(lambda: batch({"topic": "to", "qos": 2}, {"topic": "to"})
-              == (1, 0, [(0, "qos_not_supported")]), "the new limit holds")
-        link.close()
 
 
 if __name__ == "__main__":

@@ -1,4 +1,5 @@
-"""`skald ctl` on real nodes: what it shows of a cluster, and what it does to one."""
+"""`skald ctl` on real nodes: its socket, and what it does to a cluster. More is in
+tests/scripts/operators."""
 import os
 import socket
 import stat
@@ -8,8 +9,7 @@ from concurrent import futures
 from tests.wire.cluster.helpers import goes_on
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.messages import KEPT
-from tools.testbed import (PATIENCE, READY, Cluster, Node, ask, check, ctl, elapse, equal, manage,
-                           run, until)
+from tools.testbed import PATIENCE, READY, Cluster, Node, ask, check, ctl, equal, manage, run, until
 from tools.testbed.packets import puback, publish, subscribe
 
 
@@ -110,112 +110,16 @@ def test_a_node_stops_in_order_while_it_is_asked():
 @slow
 @OWN
 @memory(400)
-def test_a_cluster():
+def test_a_removed_node_that_comes_back_logs_why_it_is_refused():
     with Cluster() as cluster:
         until(lambda: cluster.has_voters(3), "three voters", READY)
-        pictures = []
-
-        def all_agree():
-            pictures[:] = [ask(cluster.data(index), "status") for index in range(3)]
-            members = [[(one["id"], one["leader"], sorted(one["voters"]))
-                        for one in picture["ranges"]] for picture in pictures]
-            return members[0] == members[1] == members[2] and \
-                all(len(node["address"]) > 0 and node["epoch"] > 0 and node["connected"]
-                    for picture in pictures for node in picture["nodes"])
-        until(all_agree, f"the same picture on all nodes: {pictures}", READY)
-        for picture in pictures:
-            equal([node["name"] for node in picture["nodes"]], ["node1", "node2", "node3"], "names")
-            check(all(len(one["voters"]) == 3 and one["here"] for one in picture["ranges"]),
-                  f"voters: {picture['ranges']}")
         cluster.kill(2)
         until(lambda: not ask(cluster.data(0), "nodes")[2]["connected"], "node3 is missed", READY)
-        check("silent for" in ctl(cluster.data(0), "nodes"), "node3 in words")
-        until(lambda: ask(cluster.data(0), "nodes")[2]["epoch"] == 0,
-              "its liveness epoch has ended", READY)
-
-
-def members(cluster, index):
-    """Of each range, as the node knows them."""
-    return [set(one["voters"] + one["learners"]) for one in ask(cluster.data(index), "ranges")]
-
-
-@slow
-@OWN
-@memory(400)
-def test_a_dead_node_is_removed():
-    with Cluster() as cluster:
-        until(lambda: cluster.has_voters(3), "three voters", READY)
-        dead = ask(cluster.data(0), "nodes")[2]
-        equal(dead["name"], "node3", "the third node")
-        check("itself" in ctl(cluster.data(0), "remove", "node1", fails=True), "not itself")
-        check("there are:" in ctl(cluster.data(0), "remove", "node9", fails=True), "no such node")
-        cluster.kill(2)
-        until(lambda: not ask(cluster.data(0), "nodes")[2]["connected"], "node3 is missed", READY)
-        check("2 nodes are left" in ctl(cluster.data(0), "remove", "node3"), "what follows")
-        until(lambda: all(dead["id"] not in range for index in (0, 1)
-                          for range in members(cluster, index)), "no range names it", READY)
-        for index in (0, 1):
-            until(lambda index=index: len(ask(cluster.data(index), "nodes")) == 2,
-                  "both nodes forget it", READY)
-            check(all(len(one["voters"]) == 1 for one in ask(cluster.data(index), "ranges")),
-                  "two voters never stand")
-        until(lambda: goes_on(cluster.nodes[:2]), "service goes on", READY)
-        # It comes back, and is told; also after the others have been started again.
-        cluster.nodes[0].stop()
-        cluster.start(0)
+        ctl(cluster.data(0), "remove", "node3")
+        until(lambda: len(ask(cluster.data(0), "nodes")) == 2, "it is forgotten", READY)
         cluster.start(2)
-        cluster.nodes[0].wait_until_it_serves(READY)
         cluster.nodes[2].wait_for_log("refuses: .*operator has removed it.*empty its data dir")
-        until(lambda: "operator has removed" in ctl(cluster.data(2), "status"), "its status", READY)
-        until(lambda: len(ask(cluster.data(0), "nodes")) == 2, "it is gone again", READY)
         cluster.kill(2)
-
-
-@slow
-@OWN
-@memory(400)
-def test_a_living_node_is_removed():
-    with Cluster() as cluster:
-        until(lambda: cluster.has_voters(3), "three voters", READY)
-        client = cluster.nodes[0].client("moves", clean=False, properties=KEPT)
-        ctl(cluster.data(1), "remove", "node1")
-        client.expect_end(0x9C)
-        until(lambda: len(ask(cluster.data(1), "nodes")) == 2, "the others forget it", READY)
-        again = cluster.nodes[1].client("moves", clean=False, properties=KEPT)
-        equal(again.connack.present, 1, "its session is at the others")
-        until(lambda: goes_on(cluster.nodes[1:]), "service goes on", READY)
-        until(lambda: "removed this node" in ctl(cluster.data(0), "status"), "it says so", READY)
-        cluster.kill(0)
-
-
-@slow
-@OWN
-@memory(400)
-def test_a_leader_is_transferred():
-    with Cluster() as cluster:
-        until(lambda: cluster.has_voters(3), "three voters", READY)
-        check("no range" in ctl(cluster.data(0), "transfer", "ffff", "node2", fails=True), "range")
-        ctl(cluster.data(0), "balancer", "inbox.range_leader", "off")  # it would undo a transfer
-        for place in (0, 4, 9):  # dist, inbox, retain
-            one = ask(cluster.data(1), "ranges")[place]
-            target = next(node for node in one["voters"] if node != one["leader"])
-            manage(cluster.data(1), "transfer", one["id"], target)
-            until(lambda place=place, target=target:
-                  ask(cluster.data(2), "ranges")[place]["leader"] == target, "it leads", READY)
-        until(lambda: goes_on(cluster.nodes), "service goes on", READY)
-
-
-@slow
-@OWN
-@memory(400)
-def test_a_range_that_is_too_narrow_is_not_split():
-    with Cluster() as cluster:
-        until(lambda: cluster.has_voters(3), "three voters", READY)
-
-        def is_refused_as_narrow():
-            first = next(one for one in ask(cluster.data(0), "ranges") if one["store"] == "inbox")
-            return "too narrow" in run("ctl", "--data", cluster.data(0), "split", first["id"])[2]
-        until(is_refused_as_narrow, "a refusal", READY)
 
 
 @slow
@@ -226,8 +130,6 @@ def test_ranges_are_split_under_load():
     sessions, messages = 8, 60
     with Cluster() as cluster:
         until(lambda: cluster.has_voters(3), "three voters", READY)
-        check("only ranges of the inbox" in ctl(
-            cluster.data(0), "split", ask(cluster.data(0), "ranges")[0]["id"], fails=True), "dist")
         flows = []
         for number in range(sessions):
             node = cluster.nodes[number % 3]
@@ -294,77 +196,6 @@ def test_a_busy_range_is_split_by_its_balancer():
 @slow
 @OWN
 @memory(400)
-def test_a_large_range_is_split_by_its_balancer():
-    with Cluster() as cluster:
-        fill_with_sessions(cluster)
-        publisher = cluster.nodes[0].client()
-        for _ in range(20):  # 2 MiB for each of the eight ranges
-            publisher.send(publish("to/all", os.urandom(8192), 1, 1))
-            equal(publisher.next(READY).type, 4, "PUBACK")
-        equal(len(ask(cluster.data(0), "ranges")), 10, "ranges below the limit")
-        ctl(cluster.data(0), "tune", "inbox.range_split", "max_stored_mib", "1")
-        until(lambda: len(ask(cluster.data(0), "ranges")) > 10, "a range is split", READY)
-
-
-@slow
-@OWN
-@memory(400)
-def test_a_balancer_is_tuned_on_all_nodes():
-    with Cluster() as cluster:
-        def tune(index, *words, fails=False):
-            return ctl(cluster.data(index), "tune", "inbox.range_split", *words, fails=fails)
-
-        def all_have(text):
-            until(lambda: all(text in tune(index) for index in range(3)), text, READY)
-
-        check("from 8 to 256" in tune(0, "max_ranges", "7", fails=True), "the bounds")
-        check("no such setting" in tune(0, "ranges", "9", fails=True), "a wrong name")
-        check("--reset" in tune(0, "max_ranges", fails=True), "no value")
-        tune(0, "max_commands_per_second", "1")
-        all_have("max_commands_per_second = 1 (on all nodes")
-        check("inbox.range_split has max_commands_per_second = 1 (configured: 10000)"
-              in ctl(cluster.data(1), "status"), "status names the change")
-        settings = {one["name"]: one for one in ask(cluster.data(1), "status")["balancer_settings"]}
-        equal([(name, one["value"]) for name, one in settings.items() if one["changed"]],
-              [("max_commands_per_second", 1)], "the change as JSON")
-        check(settings["max_ranges"]["value"] >= 8, "unchanged settings are there, too")
-        work_until_a_range_is_split(cluster)
-        tune(2, "max_commands_per_second", "--reset")
-        all_have("max_commands_per_second = 10000 (as configured)")
-
-
-@slow
-@OWN
-@memory(400)
-def test_a_balancer_is_switched_off_on_all_nodes():
-    with Cluster(spread=True) as cluster:
-        until(lambda: cluster.has_voters(3), "three voters", READY)
-        refused = ctl(cluster.data(0), "balancer", "inbox.leader", "off", fails=True)
-        check("inbox.range_leader" in refused, f"names that there are: {refused}")
-        ctl(cluster.data(0), "balancer", "inbox.range_leader", "off")
-        until(lambda: all("range_leader is switched off" in ctl(cluster.data(index), "status")
-                          for index in range(3)), "all nodes know", READY)
-
-        def move(to):
-            for one in ask(cluster.data(0), "ranges")[1:9]:
-                if one["leader"] != to:
-                    manage(cluster.data(0), "transfer", one["id"], to)
-
-        def led(node):
-            return sum(one["leader"] == node for one in ask(cluster.data(0), "ranges")[1:9])
-        first = ask(cluster.data(0), "nodes")[0]["id"]
-        move(first)
-        until(lambda: led(first) == 8, "one node leads all", READY)
-        elapse(5)  # the balancer would have moved the first one after two
-        equal(led(first), 8, "nothing moves them")
-        ctl(cluster.data(2), "balancer", "inbox.range_leader", "on")
-        until(lambda: led(first) <= 3, "it spreads them again", READY)
-        equal(ask(cluster.data(1), "status")["balancers_off"], [], "off")
-
-
-@slow
-@OWN
-@memory(400)
 def test_a_node_that_stops_leaves_no_range_without_a_leader():
     with Cluster() as cluster:
         until(lambda: cluster.has_voters(3), "three voters", READY)
@@ -379,30 +210,6 @@ def test_a_node_that_stops_leaves_no_range_without_a_leader():
             check(None not in after and leader not in after, f"{leader} stopped: {after}")
             cluster.start(stops)
             cluster.wait()
-
-
-@slow
-@OWN
-@memory(400)
-def test_ranges_that_lost_their_quorum_are_recovered():
-    with Cluster() as cluster:
-        until(lambda: cluster.has_voters(3), "three voters", READY)
-        check("can elect" in ctl(cluster.data(0), "recover", fails=True), "nothing to recover")
-        until(lambda: goes_on(cluster.nodes), "a session and a retained message", READY)
-        cluster.kill(1)
-        cluster.kill(2)
-        until(lambda: "without a leader: 10" in ctl(cluster.data(0), "status"), "no quorum", READY)
-        until(lambda: all(node["silent_ms"] > 3000 for node in ask(cluster.data(0), "nodes")[1:]),
-              "they are taken for dead", READY)
-        asked = ctl(cluster.data(0), "recover", fails=True)
-        check("What is lost" in asked and "--yes" in asked, f"it asks first: {asked}")
-        ctl(cluster.data(0), "recover", "--yes")
-        survivor = cluster.nodes[0]
-        until(lambda: goes_on([survivor]), "service goes on", READY)
-        equal(survivor.subscriber("alive").next().payload, b"yes", "what was retained")
-        for name in ("node2", "node3"):
-            ctl(cluster.data(0), "remove", name)
-        until(lambda: len(ask(cluster.data(0), "nodes")) == 1, "one node is left", READY)
 
 
 @slow
