@@ -15,10 +15,10 @@ def away(broker, name, topic):
     client.close()
 
 
-def device(broker, name="door", kept=True, qos=1, properties=b"", **options):
-    client = broker.client(name, clean=False, properties=KEPT * kept + properties, **options)
+def device(broker):
+    client = broker.client("door", clean=False, properties=KEPT)
     if not client.connack.present:
-        subscribe_all(client, ("cmd/#", qos), codes=[qos])
+        subscribe_all(client, ("cmd/#", 1), codes=[1])
     return client
 
 

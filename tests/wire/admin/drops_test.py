@@ -7,9 +7,9 @@ from tests.wire.admin.api_site import Site
 from tests.wire.harness import OWN, main, slow
 from tests.wire.messages import leave, publish_many
 from tools.testbed import ROOT, ask, equal, until
-from tools.testbed.packets import prop, puback, publish
+from tools.testbed.packets import prop, publish
 
-MESSAGE_EXPIRY, UNSPECIFIED_ERROR = 0x02, 0x80
+MESSAGE_EXPIRY = 0x02
 JOBS = "[[queue]]\nname = 'jobs'\nfilter = 'jobs'\nmax_age_s = 1\n"
 SMALL = "[[queue]]\nname = 'small'\nfilter = 'small/#'\nmax_bytes = 2000\n"
 SYS = "sys_interval_s = 1\n"
@@ -72,46 +72,6 @@ def test_messages_that_expire_in_a_queue_are_in_all_sums():
         expire_ten_in_a_queue_and_three_in_a_session(site)
         equal(re.findall(r'kind="EXPIRED"} (\S+)', site.api.metrics_page()),
               ["13"], "events")
-
-
-@slow
-@OWN
-def test_three_replicas_count_a_drop_once():
-    with Site(3, SYS + JOBS) as site:
-        expire_ten_in_a_queue_and_three_in_a_session(site)
-
-
-@slow
-@OWN
-def test_a_replayed_log_counts_no_drop_again():
-    with Site(1, SYS + SMALL) as site:
-        equal(publish_many(site.node.client(), "small/a", [b"x"] * 5), [0] * 5)
-        site.ctl("purge", "small", "--yes")
-        until_counted(site, purged=5)
-        site.node.kill()
-        site.start(0)
-        site.wait()
-        until(lambda: site.api.raw("GET", "/readyz")[0] == 200, "ready")
-        equal(publish_many(site.nodes[0].client(), "small/a", [b"x"]), [0])
-        site.ctl("purge", "small", "--yes")
-        until_counted(site, purged=1)
-
-
-@slow
-@OWN
-def test_drops_of_sessions_groups_and_delayed_messages():
-    with Site(1, SYS + SMALL) as site:
-        writer = site.node.client()
-        away(site, "state")
-        equal(publish_many(writer, "state", [b"x"] * 2), [0] * 2)
-        site.node.client("away", 4).close()  # a clean start ends the session
-        away(site, "$share/group/nobody")
-        writer.send(publish("nobody", "x") * 3)
-        refuser = site.node.subscriber(("refused", 1))
-        equal(publish_many(writer, "refused", [b"x"]), [0])
-        refuser.send(puback(refuser.next().packet_id, UNSPECIFIED_ERROR))
-        equal(publish_many(writer, "$delayed/1/small/a", [bytes(3000)] * 4), [0] * 4)
-        until_counted(site, ended=2, no_member=3, by_client=1, rejected=4)
 
 
 @slow

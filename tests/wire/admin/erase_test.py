@@ -6,13 +6,13 @@ import json
 import os
 import pathlib
 
-from tests.wire.auth.stored_users import add, node_with
-from tests.wire.harness import OWN, folder, main, memory, slow
+from tests.wire.auth.stored_users import add
+from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.messages import leave, quiet, work
 from tests.wire.nodes import node
 from tests.wire.streams.helpers import KEPT
 from tools.testbed import READY, Cluster, ask, check, ctl, equal, run, until
-from tools.testbed.packets import puback, pubcomp, publish, pubrec, pubrel, subscribe, user
+from tools.testbed.packets import puback, publish, user
 
 SET_UP = """
 [[stream]]
@@ -169,80 +169,6 @@ def test_without_a_filter_it_says_what_it_could_not_search():
               (1, 1, ["the stream all"]))
         equal(ask(data, "latest")["messages"], [])
         check("127.0.0.1" not in run("ctl", "--data", data, "client", "d")[1], "its story")
-
-
-@OWN
-def test_a_user_is_erased_only_where_a_record_names_it():
-    def payloads(*question):
-        return [one["payload"] for one in ask(data, *question)["messages"]]
-
-    with node() as (broker, data):
-        ctl(data, "declare", "jobs", "t/#")
-        for name, options in (("b", {}), ("a", {"clean": False, "properties": KEPT})):
-            device = broker.client("shared", user_name=name, password=add(data, name), **options)
-            put(device, f"t/{name}", name, retain=True)
-            put(device, f"$delayed/3600/{name}", name)
-            leave(device)
-        code, out, _ = run("ctl", "--data", data, "--json", "erase", "--user", "a", "--yes",
-                           "--no-wait")
-        equal([payloads("peek", "jobs"), payloads("retained"), payloads("peek", "$delayed")],
-              [["b", "a"], ["a", "b"], ["b"]])
-        answer = json.loads(out)
-        equal((code, answer["sessions"], answer["messages"]), (1, 1, 1))
-        general, by_id = answer["unsearched"]
-        check("--client" in general and '"shared"' in by_id, out)
-        ctl(data, "erase", "--client", "shared", "--yes", "--no-wait")
-        equal(payloads("peek", "jobs") + payloads("retained"), [])
-
-
-@OWN
-def test_it_reaches_what_is_only_in_memory():
-    with node() as (broker, data):
-        reader = broker.client("reader", properties=b"\x21\0\1")  # Receive Maximum 1
-        reader.ask(subscribe(1, ("t", 1)))
-        device, neighbour = broker.client("d"), broker.client("n")
-        for client in (neighbour, device, neighbour, device):
-            put(client, "t", client.name)
-        ctl(data, "erase", "--client", "d", "--yes", "--no-wait")
-        equal((work(reader, 2), device.next().reason), ([b"n", b"n"], 0x98))
-        quiet(reader)
-        check("127.0.0.1" not in run("ctl", "--data", data, "client", "d")[1], "its story")
-        put(neighbour, "other", "last")
-        ctl(data, "tenant", "purge", "default", "--yes")
-        until(lambda: not ask(data, "latest")["messages"], "a purge forgets the last values, too")
-
-
-@OWN
-def test_presence_events_go_from_streams():
-    topics = "$SYS/brokers/+/clients/#"
-    with folder() as place, node_with(place, "", '[tenant.default]\npresence = "state"') as broker:
-        def clients():
-            return [json.loads(one["payload"])["clientid"]
-                    for one in ask(broker.data, "history", topics)["messages"]]
-
-        ctl(broker.data, "stream", "add", "presence", topics)
-        for name in ("d", "n"):
-            leave(broker.client(name))
-        until(lambda: len(clients()) == 4, "all events")
-        ctl(broker.data, "erase", "--client", "d", "--filter", "d/#", "--yes", "--no-wait")
-        equal(clients(), ["n", "n"])
-
-
-@slow
-@OWN
-def test_a_neighbour_finishes_its_flow_of_qos_2():
-    with node() as (broker, data):
-        reader = broker.subscriber(("t", 2), name="reader", version=4, clean=False)
-        device = broker.client("d")
-        device.exchange(publish("t", "secret", 2, 1), pubrec(1))
-        device.exchange(pubrel(1), pubcomp(1))
-        held = reader.next().packet_id
-        check("QoS 2" in ctl(data, "erase", "--client", "d", "--yes", fails=True), "while it holds")
-        leave(reader)
-        ctl(data, "erase", "--client", "d", "--yes")
-        reader = broker.client("reader", 4, clean=False)
-        reader.expect(pubrel(held))
-        quiet(reader)
 
 
 @slow

@@ -1,6 +1,7 @@
-"""Scenes that provoke each kind of problem on real nodes, and then end its cause.
+"""Scenes that provoke a problem on real nodes, and then end its cause.
 
-They mostly wait, so problems_test.py runs several at a time.
+These kinds need disks, threads, sockets or files; tests/scripts/problems has the others.
+The scenes mostly wait, so problems_test.py runs several at a time.
 """
 import contextlib
 import ctypes
@@ -18,14 +19,11 @@ from tests.wire.admin.api_site import Site
 from tests.wire.certificates import Authority
 from tests.wire.clocks import wrong_clock
 from tests.wire.harness import folder
-from tests.wire.messages import leave
 from tools.testbed import (Client, Cluster, Node, WireError, check, ctl, elapse, equal, free_ports,
-                           manage, run, until)
+                           run, until)
 from tools.testbed.damage import flip, largest, zero_end
 from tools.testbed.links import Links
-from tools.testbed.packets import connect, prop, puback, publish, subscribe
-
-LASTING = prop(0x11, 3600)
+from tools.testbed.packets import connect, publish
 
 
 class Witness:
@@ -110,60 +108,6 @@ def with_slow_disk(file):
 
 def metric(site, name):
     return sum(site.api.samples(name))
-
-
-def scene_of_leaders_that_change():
-    with Site(3) as site:
-        witness = Witness(site.data(0))
-        ranges = json.loads(site.ctl("--json", "ranges"))
-        chosen = next(one["id"] for one in ranges if one["store"] == "retain")
-        for turn in range(9):
-            manage(site.data(0), "transfer", chosen, f"node{1 + turn % 3}")
-            elapse(2)  # a node looks once a second
-        site.ctl("balancer", "inbox.range_split", "off")
-        site.ctl("drain", "node2")
-        witness.sees(leader_changes=f"retain: .*{chosen}", balancer_off="inbox.range_split",
-                     node_drained="node2")
-        site.ctl("balancer", "inbox.range_split", "on")
-        site.ctl("drain", "node2", "--off")
-        witness.sees_none()
-
-
-def scene_of_receivers():
-    with Site(1, "[mqtt]\nmax_queued_messages = 1000\n") as site:
-        witness, node = Witness(site.data(0)), site.node
-        writer, stalled = node.client("writer"), node.client("stalled", properties=prop(0x21, 1))
-        stalled.ask(subscribe(1, ("orders", 1)))
-        send(writer, "orders", count=2)
-        viewer = node.subscriber(("alarms", 1), name="viewer")
-        with repeated(lambda: viewer.send(*[puback(viewer.next(1).packet_id) for _ in range(30)]),
-                      0.1), repeated(lambda: send(writer, "alarms", count=100), 0.1):
-            witness.sees(receiver_slow="viewer")
-        viewer.close()
-        witness.sees(120, client_stalled="stalled")
-        for _ in range(2):
-            stalled.send(puback(stalled.next().packet_id))
-        witness.sees_none()
-
-
-def scene_of_topics_that_lose_their_receivers():
-    with Site(1, '[auth]\ndefault_role = "none"\n') as site:
-        witness = Witness(site.data(0))
-        site.ctl("role", "set", "valve", "allow all cmd/#")
-        valve, backend = ({"user_name": role, "password": site.add("user", role, "--roles", role)}
-                          for role in ("valve", "all"))
-        site.node.subscriber("cmd/#", name="valve", version=4, clean=False, **valve)
-        notifier = site.node.subscriber("alarms/#", **backend)
-        writer = site.node.client(**backend)
-        with repeated(lambda: [send(writer, f"{one}/7") for one in ("cmd", "alarms", "unread")], 1):
-            elapse(70)
-            notifier.close()
-            site.ctl("role", "set", "valve", "allow all cmd")
-            witness.sees(subscribers_gone='alarms: .*"alarms/7"')
-            witness.sees(subscribers_gone='cmd: .*"cmd/7"')
-            site.ctl("role", "set", "valve", "allow all cmd/#")
-            site.node.subscriber("alarms/#", **backend)
-            witness.sees_none()
 
 
 def scene_of_damage_in_a_cluster():
@@ -254,26 +198,6 @@ def scene_of_a_bad_machine():
         witness.sees_none()
 
 
-def scene_of_lost_nodes():
-    cluster = Cluster(3, loops=1, start=False, hosts=Links.HOSTS)
-    with Links(cluster) as links, cluster:
-        cluster.start_all()
-        until(lambda: cluster.has_voters(3), "all nodes vote", 120)
-        witness = Witness(cluster.data(0))
-        links.between[1, 2].held = links.between[2, 1].held = True
-        witness.sees(link_broken="node2 and node3")
-        links.between[1, 2].held = links.between[2, 1].held = False
-        witness.sees_none("link_broken")
-        cluster.nodes[1].stop()
-        witness.sees(node_stopped="node2", redundancy_low="cluster")
-        cluster.kill(2)
-        witness.sees(node_silent="node3", no_leader="inbox: .*node2, node3",
-                     node_not_serving="node1")
-        cluster.start(1)
-        cluster.start(2)
-        witness.sees_none()
-
-
 def scene_of_a_long_and_thin_link():
     cluster = Cluster(2, loops=1, start=False, hosts=Links.HOSTS)
     with Links(cluster) as links, cluster:
@@ -292,130 +216,18 @@ def scene_of_a_long_and_thin_link():
         witness.sees_none("link_crowded", "node_far")
 
 
-def scene_of_zones():
-    with Cluster(4, loops=1, start=False) as cluster:
-        for index, zone in enumerate(("east", "east", "west")):
-            cluster.configure(index, cluster.seeds[:3])
-            cluster.start(index, env={"node.zone": zone, "cluster.leader_zone": "north"})
-        until(lambda: cluster.has_voters(3), "all nodes vote", 120)
-        witness = Witness(cluster.data(0))
-        witness.sees(zone_majority="east", zone_unknown="north")
-        north = {"node.zone": "north", "cluster.leader_zone": "north"}
-        cluster.start(3, env={**north, "node.disk_reserve_bytes": 1 << 40})
-        witness.sees(disk_full="node4")
-        cluster.nodes[3].stop()
-        cluster.start(3, env=north)
-        witness.sees_none()
-
-
-def scene_of_a_move_that_waits():
-    """A new node has no room for the range with the queue."""
-    with Cluster(3, loops=1, start=False) as cluster:
-        for index in range(2):
-            cluster.start(index, env={"cluster.bootstrap": str(index == 0).lower()})
-        cluster.wait()
-        witness = Witness(cluster.data(0))
-        ctl(cluster.data(0), "declare", "jobs", "jobs")
-        client = cluster.nodes[0].client()
-        for _ in range(30):
-            send(client, "jobs", os.urandom(100_000), 20)
-        cluster.start(2, env={"node.disk_reserve_bytes": 1 << 40})
-        witness.sees(120, move_waits="node3", node_catching_up="node3")
-        cluster.nodes[2].stop()
-        cluster.start(2)
-        witness.sees_none()
-
-
-def scene_of_a_fleet_that_is_locked_out():
-    with Site(1) as site:
+def scene_of_failed_handshakes_and_logins():
+    with Site(1, '[auth]\ndefault_role = "none"\n') as site:
         witness, node = Witness(site.data(0)), site.node
-        site.ctl("role", "set", "device", "allow all d/%u")
-        names = [f"d{n}" for n in range(25)]
+        site.ctl("role", "set", "device", "allow client-id %u:*")
         logins = {name: {"user_name": name, "password": site.add("user", name, "--roles", "device")}
-                  for name in names}
-        witness.sees(role_mistake="a client without a role")
-        site.reload('[auth]\ndefault_role = "none"\n')
-        fleet = [node.client(name, **logins[name]) for name in names]
-        send(fleet[1], "d/d2")
-        witness.sees(access_denied='d1: .*"d/d2"')
-        elapse(12)  # their number becomes the usual one
-        site.ctl("role", "set", "device", "allow client-id %u:*", "allow all d/%u", "--yes")
-        site.ctl("user", "disable", "d0")
-        for name in names + 9 * ["d0"]:
+                  for name in ("disabled", "misnamed")}
+        site.ctl("user", "disable", "disabled")
+        for name in 5 * list(logins):
             attempt(node, connect(name, **logins[name]))
             attempt(node, b"GET / HTTP/1.0\r\n\r\n")
-        witness.sees(clients_locked_out=r".*client id.*device.*allow client-id %u:\*",
-                     logins_refused='.*disabled.*"d0"', handshakes_fail=f"port {node.port}")
-        equal(metric(site, "skald_login_failures_total"), 34, "failed logins")
-        witness.sees(fleet_vanished="clients: 0 are connected, of usually 25")
-        site.ctl("role", "set", "device", "allow all d/%u")
-        for name in names[1:]:
-            node.client(name, **logins[name])
-        witness.sees_none()
-
-
-def scene_of_lost_messages():
-    with Site(1, "[mqtt]\nmax_queued_messages = 5\n") as site:
-        witness, node = Witness(site.data(0)), site.node
-        site.ctl("declare", "failed")
-        site.ctl("declare", "jobs", "jobs", "--max-deliveries", "1", "--dead-letters", "failed")
-        writer, worker = node.client("writer"), node.subscriber(("$share/jobs/jobs", 1))
-        send(writer, "jobs")
-        worker.send(puback(worker.next().packet_id, 0x80))
-        absent = node.client("absent", properties=LASTING)
-        absent.ask(subscribe(1, ("news", 1)))
-        leave(absent)
-        node.subscriber("news")  # without another receiver, the publisher would be refused
-        equal(send(writer, "news", count=10), [0] * 10, "all are acknowledged")
-        node.client("tiny", properties=prop(0x27, 200)).ask(subscribe(1, "large"))
-        writer.send(publish("large", bytes(1000)))
-        for i in range(2):
-            writer.ask(publish(f"tree/{i}", bytes(50_000), 1, 1, retain=True))
-        dumper = node.client("dumper", properties=prop(0x21, 1))
-        dumper.ask(subscribe(1, ("tree/#", 1)))
-        dumper.next()
-        send(writer, "tree/live")
-        for _ in range(8):
-            node.client("twin")
-            node.client("broken").ask(publish("no/#"))
-        witness.sees(messages_dropped="absent: .*max_queued_messages", messages_skipped="tiny",
-                     dead_letters='failed: .*"jobs"', client_id_shared="twin",
-                     clients_closed='.*"broken"', retained_overtaken="dumper")
-        witness.sees_none()
-
-
-def scene_of_floods():
-    with Site(1, "[tenant.default]\nTotalQueueBytes = 100000000\n",
-              env={"node.queue_memory_bytes": 16 << 20}) as site:
-        witness, node = Witness(site.data(0)), site.node
-        site.ctl("stream", "add", "plant", "plant/+", "--max-bytes", "8000000")
-        modest, loud = node.client("modest"), node.client("loud")
-        for device in range(100):
-            send(modest, f"plant/{device}")
-            send(modest, f"$delayed/3600/later/{device}")
-        for _ in range(20):
-            send(loud, "plant/loud", bytes(10_000), 20)
-        witness.sees(stream_flooded='plant: the topic "plant/loud"')
-        until(lambda: all(send(loud, "$delayed/3600/later/loud", b"x", 5000)), "a full queue", 60)
-        witness.sees(queue_fills=r'\$delayed: .*the client "loud"', limit_reached='.*"loud"')
-        site.ctl("limit", "default", "TotalQueueBytes", "8000000")
-        witness.sees(stream_too_large="plant")
-        site.ctl("stream", "set", "plant", "--max-bytes", "4000000")
-        site.ctl("purge", "$delayed", "--yes")
-        witness.sees_none()
-
-
-def scene_of_a_full_tenant():
-    with Site(1, descriptors=400) as site:
-        witness, node = Witness(site.data(0)), site.node
-        while (client := node.socket()).send(connect()) and (client.receive() or b"full")[3] == 0:
-            pass
-        witness.sees(tenant_full="connections")
-        for client in node.clients[:len(node.clients) // 6]:
-            client.close()
-        witness.sees(room_low="connections")
-        for client in node.clients[:len(node.clients) * 2 // 5]:
-            client.close()
+        witness.sees(handshakes_fail=f"port {node.port}")
+        until(lambda: metric(site, "skald_login_failures_total") == 10, "ten failed logins")
         witness.sees_none()
 
 

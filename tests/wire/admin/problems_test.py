@@ -3,6 +3,7 @@ import concurrent.futures
 import json
 import os
 import pathlib
+import re
 import sys
 import time
 import traceback
@@ -13,6 +14,16 @@ from tests.wire.admin.problem_scenes import Witness, metric, send
 from tests.wire.harness import OWN, Skip, main, memory, on_one_and_three, slow
 from tools.testbed import ROOT, check, equal, run, until
 from tools.testbed.packets import puback
+
+
+def kinds_in_scripts():
+    """Those that a case lists, if it shows an empty list later."""
+    kinds = set()
+    for file in pathlib.Path(ROOT, "tests/scripts/problems").glob("*.txt"):
+        for case in file.read_text().split("\ncase "):
+            before = case.rpartition("    No known problems.")[0]
+            kinds.update(re.findall(r'^    (?:error|warning) (\w+) "', before, re.M))
+    return kinds
 
 
 @slow
@@ -37,10 +48,11 @@ def test_each_kind_comes_and_goes_with_its_cause():
     check(not failures, failures)
     with Site(1) as site:
         kinds = {one["kind"] for one in site.ask("explain")["kinds"]}
+    lacking = kinds - Witness.shown - kinds_in_scripts()
     # The first takes a quarter of an hour; tests/mqtt/problems has it in virtual time. The second
     # needs wrong records with right checksums; tests/sim/cases/damage_cases.cc makes them.
-    check("SCENE" in os.environ or kinds - Witness.shown == {"budget_fills_up", "replicas_differ"},
-          f"never provoked: {kinds - Witness.shown}")
+    check("SCENE" in os.environ or lacking == {"budget_fills_up", "replicas_differ"},
+          f"never provoked: {lacking}")
 
 
 @OWN
