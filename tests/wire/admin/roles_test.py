@@ -1,42 +1,14 @@
-"""What a token of the HTTP API cannot do to tenants and their messages."""
+"""What a token of the HTTP API and its streams cannot do to tenants. See also tests/scripts/api."""
 import signal
 
 from tests.wire.admin.served import Served, Stream, make_token, operations
 from tests.wire.harness import OWN, main
 from tools.testbed import check, equal, until
-from tools.testbed.packets import prop, puback, publish
+from tools.testbed.packets import puback, publish
 
 
 def followers(broker):
     return len(broker.ask("route", topic="a")["receivers"])
-
-
-@OWN
-def test_the_role_read_gets_no_stream():
-    with Served() as broker:
-        equal(Stream(broker, "#", broker.reader_token).status, 403)
-
-
-@OWN
-def test_the_role_read_sees_no_payload():
-    with Served() as broker:
-        away = broker.client("away", properties=prop(0x11, 3600)).subscribe(("a", 1))
-        away.close()
-        until(lambda: not broker.ask("client", id="away")["client"][0]["connected"], "it is away")
-        broker.client().exchange(publish("a", b"secret", 1, 1, retain=True), puback(1))
-        for operation, parameters in (("queue", {"id": "away"}), ("retained", {})):
-            for token, payload in ((broker.reader_token, ""), (broker.watcher_token, "secret"),
-                                   (broker.token, "secret")):
-                rows = broker.call("GET", operation, token, **parameters)[1]["messages"]
-                equal([(one["topic"], one["bytes"], one["payload"]) for one in rows],
-                      [("a", 6, payload)], operation)
-
-
-@OWN
-def test_a_stream_joins_no_group():
-    with Served() as broker:
-        for pattern in ("$share/workers/a", "$oshare/workers/a", "$queue/workers"):
-            equal(Stream(broker, pattern, broker.token).status, 400, pattern)
 
 
 @OWN

@@ -1,4 +1,4 @@
-"""API tokens for one tenant, and the role publish."""
+"""API tokens for one tenant, and the role publish. See also tests/scripts/api."""
 import json
 import re
 
@@ -164,101 +164,37 @@ def test_every_operation_stays_within_the_tenant():
             site.nodes[-1].wait_for_log('user-delete name="shop/bob" .*"own" of the tenant shop')
 
 
-def expect_everywhere(site, token, status):
-    until(lambda: all(api.call("GET", "clients", token)[0] == status for api in site.apis),
-          f"status {status}")
-
-
 @slow
 @OWN
-def test_tokens_end_with_their_tenant():
+def test_a_tenant_gets_half_of_the_streams_and_they_end_when_it_is_disabled():
+    filed, entry = make_token("own", "watch", "--tenant", "shop")
     for count in (1, 3):
         with Site(count) as site:
-            site.ctl("token", "add", "early", "--tenant", "shop", fails=True)
             site.ctl("tenant", "add", "shop")
-            stored = site.add("token", "own", "--role", "operate", "--tenant", "shop")
-            site.add("token", "dormant", "--role", "disabled", "--tenant", "shop")
-            check("first user" in attempt(site, "POST", "user-add", stored, {"name": "a"})[1],
-                  "anonymous clients of other tenants stay")
-            filed, entry = make_token("own", "watch", "--tenant", "shop")
+            stored = site.add("token", "own", "--role", "watch", "--tenant", "shop")
             site.reload(entries=[entry])
-            site.ctl("token", "change", "own", "watch")
             streams = [Stream(site.api, "#", token) for token in (stored, filed) * 2]
             equal([one.status for one in (*streams, Stream(site.api, "#", stored),
                                           Stream(site.api, "#", site.tokens["watch"]))],
-                  [200] * 4 + [503, 200], "a tenant gets half of the streams")
+                  [200] * 4 + [503, 200])
             site.ctl("tenant", "disable", "shop")
-            for token in (stored, filed):
-                expect_everywhere(site, token, 401)
             until(lambda: not site.ask("route", tenant="shop", topic="a")["receivers"], "no stream")
-            site.ctl("tenant", "enable", "shop")
-            for token in (stored, filed):
-                expect_everywhere(site, token, 200)
-                equal(site.api.call("GET", "status", token)[0], 403)
-            check("[admin] tokens" in site.ctl("tenant", "delete", "shop", fails=True), "why")
-            site.reload()
-            site.ctl("tenant", "delete", "shop")
-            equal([one for one in site.ask("tokens")["tokens"] if one["tenant"]], [])
-            site.reload(entries=[entry])
-            expect_everywhere(site, filed, 401)
-            check("[admin] tokens" in site.ctl("tenant", "add", "shop", fails=True), "why")
-            site.reload()
-            site.ctl("tenant", "add", "shop")
-            expect_everywhere(site, stored, 401)
-
-
-@slow
-@OWN
-def test_taking_away_opens_nothing():
-    with Site(1, "[tenant.shop]\n") as site:
-        token = site.add("token", "own", "--tenant", "shop")
-        site.reload()
-        expect_everywhere(site, token, 401)
-        site.ctl("tenant", "add", "shop")
-        expect_everywhere(site, token, 401)
-        token = site.add("token", "twin", "--role", "operate")
-        filed, entry = make_token("twin", "read", "--tenant", "shop")
-        site.entries = []
-        site.reload(entries=[entry])
-        site.ctl("token", "delete", "twin")
-        equal([site.api.call("GET", "status", one)[0] for one in (token, filed)], [401, 403])
-        site.reload()
-        for one in (None, token, filed):
-            expect_everywhere(site, one, 403)
 
 
 @OWN
-def test_the_role_publish():
+def test_the_role_publish_may_only_publish():
     filed, entry = make_token("any", "publish")
-    with Site(1, "[tenant.shop]\n", [entry]) as site:
-        till = site.add("token", "till", "--role", "publish", "--tenant", "shop",
-                        "--topics", "orders/#,big sale/+")
+    with Site(1, entries=[entry]) as site:
         for name, method, sample in operations(site.api.document()):
             equal(attempt(site, method, name, filed, sample)[0],
                   200 if name.startswith("publish") else 403)
-        check("topics" in site.ctl("token", "change", "till", "operate", fails=True), "why")
-        for role in ("disabled", "publish"):
-            site.ctl("token", "change", "till", role)
-        for token, tenant, topic, status in (
-                (till, "", "orders/1", 200), (till, "shop", "big sale/a", 200),
-                (till, "", "big sale/a/b", 403), (till, "default", "orders/1", 403),
-                (till, "", "", 403), (filed, "shop", "other", 200), (filed, "", "$SYS/a", 403)):
-            equal(site.api.call("POST", "publish", token, tenant=tenant, topic=topic, payload="x",
-                                retain=True)[0], status, topic)
-        mixed = [{"topic": topic, "payload": "x", "retain": True} for topic in ("orders/2", "b")]
-        equal(site.api.call("POST", "publish-batch", till, messages=mixed)[0], 403)
-        until(lambda: [one["topic"] for one in site.ask("retained", tenant="shop")["messages"]]
-              == ["big sale/a", "orders/1", "other"], "the messages")
 
 
-@slow
 @OWN
-def test_no_restriction_is_dropped_in_silence():
-    with Site(1) as site:
-        for command in (("token",), ("ctl", "--data", site.data(0), "token", "add")):
-            for wrong in (("--tenant", ""), ("--tenant", "a b"), ("--topics", "a")):
-                done = skald(*command, "a", *wrong, text=False)
-                check(done.returncode != 0 and not done.stdout, f"{command} {wrong}")
+def test_skald_token_drops_no_restriction_in_silence():
+    for wrong in (("--tenant", ""), ("--tenant", "a b"), ("--topics", "a")):
+        done = skald("token", "a", *wrong, text=False)
+        check(done.returncode != 0 and not done.stdout, f"{wrong}")
 
 
 @OWN
@@ -281,19 +217,12 @@ def test_a_tenant_cannot_change_the_sinks_and_bridges_of_the_operator():
 
 
 @OWN
-def test_a_publish_token_is_not_refused_what_a_client_may_do():
+def test_a_publish_token_may_send_a_large_body():
     with Site(1) as site:
-        def post(**message):
-            return site.api.raw("POST", "/api/publish", token, json.dumps(message))[0]
         token = site.add("token", "till", "--role", "publish", "--topics", "d/#")
         reader = site.node.subscriber("d/#")
-        equal([post(topic="d/1", payload="a", content_type=None),
-               post(topic="d/1", payload="b" * 200_000), post(topic="$delayed/1/d/1", payload="c"),
-               post(topic="$delayed/1/other", payload="x"), post(topic="d/1", payload=None)],
-              [200, 200, 200, 403, 400])
-        equal(site.api.raw("POST", "/api/token-add", site.tokens["operate"],
-                           '{"name": "wide", "role": "operate", "tenant": null}')[0], 400)
-        equal([reader.next().payload for _ in range(3)], [b"a", b"b" * 200_000, b"c"])
+        equal(site.api.call("POST", "publish", token, topic="d/1", payload="b" * 200_000)[0], 200)
+        equal(reader.next().payload, b"b" * 200_000)
 
 
 if __name__ == "__main__":
