@@ -1,12 +1,10 @@
-"""`skald ctl usage`, and the budgets in `status` and in the metrics."""
+"""The budgets in `usage`, `status` and the metrics. Holders are in tests/scripts/operators."""
 import itertools
-import json
 import sys
-from concurrent.futures import ThreadPoolExecutor
 
 from tests.wire.admin.api_site import Site
 from tests.wire.auth.guarded import user
-from tests.wire.harness import brokers, main, memory, on_one_and_three, slow
+from tests.wire.harness import main, memory, on_one_and_three, slow
 from tests.wire.messages import leave
 from tools.testbed import ask, check, equal, until
 from tools.testbed.packets import SESSION_EXPIRY, prop, publish
@@ -83,52 +81,6 @@ def test_a_tenant_grows_until_it_is_full(count):
             until(lambda: site.bottlenecks() == site.bottlenecks(0) == [("node2", [])], "the drain")
             check(not site.share("big")["full"], "a drained node does not count")
             until(lambda: site.has_metric("skald_limits_room 0"), "the metric of the drain")
-
-
-@slow
-@on_one_and_three
-def test_the_largest_holders_and_a_token_of_one_tenant(count):
-    with Unequal(count) as site:
-        site.ctl("declare", "jobs", "jobs", "--tenant", "big")
-        for tenant, name, size in (("big", "a", 4000), ("big", "jobs", 3000), ("small", "b", 2000),
-                                   ("big", "c", 1000)):
-            if name != "jobs":
-                site.abandon(tenant, name)
-            equal(site.login(tenant).ask(publish(name, b"x" * size, 1, 1)).reason, 0)
-        equal([(one["kind"], one["name"], one["messages"], one["bytes"] // 1000)
-               for one in site.ask("usage", limit=3)["holders"]],
-              [("session", "a", 1, 4), ("queue", "jobs", 1, 3), ("session", "b", 1, 2)])
-        until(lambda: site.share("small") and site.share("big"), "both tenants are measured")
-        token = site.add("token", "own", "--role", "read", "--tenant", "small")
-        own = site.api.answer("GET", "usage", token, limit=1)[1]
-        equal((own["budgets"], [one["name"] for one in own["holders"]]), ([], ["b"]))
-        check(own["tenants"] and "big" not in json.dumps(own), own)
-        equal(site.api.answer("GET", "usage", token, tenant="big")[0], 403)
-
-
-@brokers(None)
-def test_a_holder_is_measured_by_its_own_limit_too():
-    with Unequal(1) as site:
-        site.ctl("declare", "jobs", "jobs", "--tenant", "big", "--max-bytes", "10000")
-        site.ctl("limit", "big", "SessionInboxSize", "4")
-        site.abandon("big", "a")
-        for topic, size in (("jobs", 5000), ("a", 1), ("a", 1), ("a", 1)):
-            equal(site.login("big").ask(publish(topic, b"x" * size, 1, 1)).reason, 0)
-        equal([(one["name"], one["used_percent"]) for one in site.ask("usage")["holders"]],
-              [("jobs", 50), ("a", 75)])
-
-
-@slow
-@brokers(None)
-def test_holders_are_found_across_the_steps_of_a_scan():
-    with Unequal(1) as site:
-        names = [f"s{number}" for number in range(1100)]
-        with ThreadPoolExecutor(32) as pool:
-            list(pool.map(lambda name: site.abandon("big", name), names))
-        writer = site.login("big")
-        for name in names[:200]:
-            equal(writer.ask(publish(name, b"x", 1, 1)).reason, 0)
-        equal({one["name"] for one in site.ask("usage", limit=1000)["holders"]}, set(names[:200]))
 
 
 if __name__ == "__main__":
