@@ -1,4 +1,5 @@
-"""Who is let in and what they may do: passwords, permissions, tenants, reload."""
+"""Who is let in and what they may do: passwords, permissions, tenants, reload. These are the
+attacks, and the cases that need the log or a socket. The rules are in tests/scripts/access."""
 import os
 import re
 import signal
@@ -10,83 +11,25 @@ from tests.wire.harness import OWN, folder, main
 from tests.wire.messages import quiet
 from tools.testbed import check, equal, until
 from tools.testbed.packets import (BAD_PASSWORD, NOT_AUTHORIZED, QUOTA, connect, prop, publish,
-                                   suback, subscribe, unsuback, unsubscribe)
+                                   unsuback, unsubscribe)
 
 
 # -- who is let in
 
 @OWN
-def test_right_and_wrong_passwords_and_unknown_names():
-    with Guarded(user("bob") + user("acme/eve", "other"), passwords=f"kim:{SEVEN}\n") as broker:
+def test_passwords_are_checked_and_never_logged():
+    with Guarded(user("bob"), passwords=f"kim:{SEVEN}\n") as broker:
+        broker.wait_for_log("only clients on this machine can connect")
         for version, bad, anonymous in ((5, BAD_PASSWORD, NOT_AUTHORIZED), (4, 4, 5), (3, 4, 5)):
-            quiet(broker.user("bob", "b", version))
-            quiet(broker.user("acme/eve", "e", version, password="other"))
-            quiet(broker.user("kim", "k", version))
-            broker.refused(bad, "bob", "Sesame", version, "b")
-            broker.refused(bad, "bob", "", version, "b")
-            broker.refused(bad, "kim", "sesam", version, "b")
-            broker.refused(bad, "acme/eve", "sesame", version, "b")
-            for unknown in ("eve", "acme/bob", "nobody", "", "bob/", "/bob", "bob\u0001"):
-                broker.refused(bad, unknown, "sesame", version, "b")
+            for name in ("bob", "kim"):
+                quiet(broker.user(name, name, version))
+                broker.refused(bad, name, "Sesame", version, "b")
+            broker.refused(bad, "nobody", "sesame", version, "b")
             broker.refused(anonymous, None, "", version, "b")
-            one = broker.socket(version)
-            if version != 3:
-                one.send(connect("b", version, user_name="bob"))
-                equal(one.next().reason, bad, "a name without a password")
         check(not broker.logged("sesam|Sesame|argon2"), "no secret in the log")
 
 
 # -- what they may do
-
-
-@OWN
-def test_rights_to_publish_and_subscribe():
-    with Guarded(user("bob", rules=RULES) + user("all")) as broker:
-        watch = broker.user("all", "watch")
-        subscribes(watch, "#", 0)
-        for version in (5, 4):
-            bob = broker.user("bob", "bob", version)
-            sends(bob, "home/x", 0)
-            gets(watch, "home/x")
-            for topic in ("away", "home/secret/x", "news/x", "$other"):
-                sends(bob, topic, NOT_AUTHORIZED)
-                bob.send(publish(topic, b"0", version=version))
-            quiet(bob)
-            quiet(watch)
-            refused = NOT_AUTHORIZED if version == 5 else 0x80
-            for topic in ("#", "+/x", "away", "home/secret/#", "$SYS/#", "news/#",
-                          "$share/g/away", "$share/g/#"):
-                subscribes(bob, topic, refused)
-            for topic in ("home/#", "home/+/x", "news/+", "$share/g/news/a"):
-                subscribes(bob, topic, 0)
-
-
-@OWN
-def test_what_may_be_subscribed_to_in_part_is_delivered_in_part():
-    with Guarded(user("bob", rules=RULES) + user("all")) as broker:
-        everything = broker.user("all", "writer")
-        for topic in ("home/a", "home/secret/a"):
-            sends(everything, topic, 0x10, retain=True)
-        bob = broker.user("bob", "bob")
-        subscribes(bob, "home/#", 0)
-        gets(bob, "home/a")  # what is retained
-        for topic in ("home/secret/b", "home/b"):
-            sends(everything, topic, 0)
-        gets(bob, "home/b")
-
-
-@OWN
-def test_wills_are_judged_at_connect():
-    with Guarded(user("bob", rules=RULES)) as broker:
-        broker.wait_for_log("only clients on this machine can connect")
-        for version, reason in ((5, NOT_AUTHORIZED), (4, 5)):
-            broker.refused(reason, "bob", version=version, client="w",
-                           will=("home/secret/w", b"x", 0, False, b""))
-            quiet(broker.user("bob", "w", version, will=("home/w", b"x", 0, False, b"")))
-            # Mosquitto's bridges have this will, whatever they may do. It is dropped.
-            state = "$SYS/broker/connection/w/state"
-            quiet(broker.user("bob", "w", version, will=(state, b"0", 1, True, b"")))
-
 
 ACL = """topic read news/#
 
@@ -101,41 +44,12 @@ pattern readwrite u/%u/#
 
 
 @OWN
-def test_mosquittos_acl_file():
-    config = "[mqtt]\nallow_anonymous = true\n" + user("all", rules='publish = ["#"]\n')
-    with Guarded(config, passwords=f"bob:{SEVEN}\nacme/kim:{SEVEN}\n", acl=ACL) as broker:
-        writer = broker.user("all", "writer")
-        bob = broker.user("bob", "b1")
-        sends(bob, "bob/x", 0x10)
-        sends(bob, "dev/b1/up", 0x10)
-        sends(bob, "u/bob/x", 0x10)
-        for topic in ("bob/private/x", "dev/b2/up", "dev/b1/down", "u/kim/x", "news/x"):
-            sends(bob, topic, NOT_AUTHORIZED)
-        subscribes(bob, "#", 0)  # and gets what it may read
-        for topic in ("news/1", "bob/1", "dev/b1/down", "dev/b2/down", "bob/private/1", "u/bob/1"):
-            sends(writer, topic, 0)
-        gets(bob, "bob/1", "dev/b1/down", "u/bob/1")
-        subscribes(bob, "news/#", NOT_AUTHORIZED)
-        guest = broker.login(client="guest")
-        subscribes(guest, "news/#", 0)
-        sends(guest, "news/x", NOT_AUTHORIZED)
-        sends(guest, "u//x", NOT_AUTHORIZED)
-        kim = broker.user("acme/kim", "k")
-        sends(kim, "u/kim/x", 0x10)
-        sends(kim, "u/acme/kim/x", NOT_AUTHORIZED)
-
-
-@OWN
-def test_an_acl_file_names_users_as_they_like():
-    """`user home/bob` is bob, whose table has the tenant apart; who is not there is told."""
+def test_a_user_that_only_the_acl_file_has_is_warned_of():
+    """`user home/bob` is bob, whose table has the tenant apart."""
     acl = ("user home/bob\ntopic deny safe/#\nuser default/kim\ntopic deny safe/#\n"
            "user gone\ntopic deny safe/#\npattern readwrite #\n")
     table = user("bob").rstrip() + '\ntenant = "home"\n'
     with Guarded(table, passwords=f"kim:{SEVEN}\n", acl=acl) as broker:
-        for name in ("home/bob", "bob", "kim", "default/kim"):
-            one = broker.user(name)
-            sends(one, "safe/x", NOT_AUTHORIZED)
-            sends(one, "other", 0x10)
         equal(len(broker.logged("acl:5: there is no user gone")), 1, "a warning")
         broker.reload(table, passwords=f"kim:{SEVEN}\n", acl=acl)
         equal(len(broker.logged("warn.*acl:\\d: ")), 2, "warnings")
@@ -298,85 +212,6 @@ def test_tenants_never_meet():
             red.exchange(unsubscribe(9, "#"), unsuback(9, 0))
             sends(writers[1], "t/x", 0, b"BLUE")
             equal(blue.next().topic, "t/x")
-
-
-@OWN
-def test_settings_of_a_tenant_hold_for_it_alone():
-    config = user("red/bob") + user("blue/bob") + """[tenant.red]
-MaximumQoS = 1
-MaxTopicLevels = 3
-MaxTopicLevelLength = 5
-MaxUserPayloadBytes = 10
-MaxLastWillBytes = 8
-MaxTopicFiltersPerSub = 2
-MaxTopicFiltersPerInbox = 3
-SubscriptionIdentifierEnabled = false
-MQTT3Enabled = false
-MinKeepAliveSeconds = 50
-PayloadFormatValidationEnabled = false
-"""
-    with Guarded(config) as broker:
-        red, blue = (broker.user(f"{t}/bob", "c", keep_alive=10) for t in ("red", "blue"))
-        equal((red.connack.properties.get(0x24), blue.connack.properties.get(0x24)), (1, None))
-        equal((red.connack.properties.get(0x29), blue.connack.properties.get(0x29)), (0, None))
-        equal((red.connack.properties.get(0x13), blue.connack.properties.get(0x13)), (50, None))
-        for topic in ("a/b/c/d", "sixsix/a"):
-            sends(red, topic, 0x90)
-            sends(blue, topic, 0x10)
-        sends(red, "utf8", 0x10, b"\xff", properties=prop(1, 1))
-        sends(blue, "utf8", 0x99, b"\xff", properties=prop(1, 1))
-        red.exchange(subscribe(1, ("a", 2)), suback(1, 1))
-        blue.subscribe(("a", 2))
-        red.exchange(subscribe(2, "b", "c", "d"), suback(2, 0, 0, QUOTA))
-        red.exchange(subscribe(3, "b", "c"), suback(3, 0, 0))
-        red.exchange(subscribe(4, "d"), suback(4, QUOTA))
-        red.exchange(subscribe(5, "a", properties=prop(0x0B, 7)), suback(5, 0xA1))
-        blue.exchange(subscribe(5, "a", properties=prop(0x0B, 7)), suback(5, 0))
-        sends(blue, "a", 0, b"x" * 11)
-        red.send(publish("a", b"x" * 11))
-        red.expect_end(0x95)
-        two = broker.user("red/bob", "two")
-        two.send(publish("a", b"x", 2, 1))
-        two.expect_end(0x9B)
-        broker.refused(QUOTA, "red/bob", will=("will", b"12345", 0, False, b""))
-        broker.refused(0x9B, "red/bob", will=("will", b"1", 2, False, b""))
-        quiet(broker.user("blue/bob", will=("will", b"12345", 2, False, b"")))
-        broker.refused(1, "red/bob", version=3, client="c3")
-        quiet(broker.user("blue/bob", version=3, client="c3"))
-
-
-@OWN
-def test_totals_of_a_tenant_are_kept_and_given_back():
-    config = user("red/bob") + user("blue/bob")
-    limits = """[tenant.red]
-TotalConnections = 2
-TotalTransientSubscriptions = 3
-TotalSharedSubscriptions = 1
-"""
-    with Guarded(config + limits) as broker:
-        for _ in range(3):
-            one, two = broker.user("red/bob", "one"), broker.user("red/bob", "two")
-            three = broker.knock("red/bob", client="three")
-            broker.wait_for_log("OUT_OF_TENANT_RESOURCE.*three.*connections")
-            three.close()
-            quiet(broker.user("blue/bob"))
-            one.subscribe("a", "b")
-            two.exchange(subscribe(1, "a", "b"), suback(1, 0, QUOTA))
-            two.exchange(subscribe(2, "a"), suback(2, 0))  # again: not one more
-            one.exchange(unsubscribe(2, "a"), unsuback(2, 0))
-            two.exchange(subscribe(3, "b"), suback(3, 0))
-            one.exchange(subscribe(4, "$share/g/a"), suback(4, 0))
-            two.exchange(subscribe(4, "$share/g/a"), suback(4, QUOTA))
-            one.exchange(unsubscribe(5, "$share/g/a"), unsuback(5, 0))
-            two.exchange(subscribe(5, "$share/g/a"), suback(5, 0))
-            before = len(broker.logged("Client (one|two) .* disconnected"))
-            for client in (one, two):
-                client.reset()
-            until(lambda: len(broker.logged("Client (one|two) .* disconnected")) >= before + 2,
-                  "both are gone")
-        broker.reload(config)
-        for name in ("one", "two", "three"):
-            quiet(broker.user("red/bob", name))
 
 
 @OWN

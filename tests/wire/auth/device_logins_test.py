@@ -1,4 +1,5 @@
-"""The logins of devices that were made for a cloud, and the change of their secrets."""
+"""The logins of devices that were made for a cloud, and the change of their secrets.
+More rules are in tests/scripts/access/device_logins.txt."""
 import pathlib
 import ssl
 import subprocess
@@ -9,11 +10,8 @@ from tests.wire.auth.stored_users import (COMMON_NAME, add, import_users, node_w
                                           tls_listener)
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, folder, main, memory, slow
-from tests.wire.messages import quiet
 from tools.testbed import READY, Cluster, WireError, ask, check, ctl, equal, until
 from tools.testbed.packets import BAD_PASSWORD, NOT_AUTHORIZED, connect
-
-LOGIN_EXPIRED = 0xA0
 
 
 def show(node, pair, name=""):
@@ -100,34 +98,19 @@ def test_a_revoked_authority_above_a_listed_one_keeps_its_devices_out():
 
 
 @OWN
-def test_an_access_token_is_followed_by_another():
-    with folder() as place, node_with(place, "access_tokens = true") as node:
-        old = add(node.data, "pump", "--access-token")
-        new = ask(node.data, "user", "change", "pump", "--keep-old", "1h")["secrets"][0]["secret"]
-        import_users(node.data, [{"name": "pump", "access_token": new, "roles": "all"}])
-        equal([reason(node, one) for one in (old, new, old)], [0, 0, NOT_AUTHORIZED])
-        import_users(node.data, [{"name": "other", "access_token": "?" + old}], fails=True)
-
-
-@OWN
-def test_names_of_aws_and_tokens_of_thingsboard():
+def test_no_access_token_is_logged():
     given = "A1_TEST_TOKEN_OF_20c"
     with folder() as place:
-        with node_with(place, 'cut_user_names = true\naccess_tokens = true\n'
-                              'anonymous = "allow"') as node:
+        with node_with(place, "cut_user_names = true\naccess_tokens = true") as node:
             secret, made = add(node.data, "bob"), add(node.data, "pump", "--access-token")
             import_users(node.data, [{"name": "valve", "access_token": given}])
-            import_users(node.data, [{"name": "weak", "access_token": "1234"}], fails=True)
             equal([reason(node, *one) for one in (
-                ("bob?SDK=Python&Version=1", secret), ("?SDK=Python",), (made,), (given, ""),
-                ("bob?x", "wrong"), ("pump", made), ("bob",), (secret,))],
-                [0] * 4 + [BAD_PASSWORD] * 2 + [NOT_AUTHORIZED] * 2)
+                ("bob?SDK=Python&Version=1", secret), (made,), (given, ""), ("pump", made),
+                (secret,))], [0, 0, 0, BAD_PASSWORD, NOT_AUTHORIZED])
             ctl(node.data, "user", "disable", "valve")
             equal(reason(node, given, client="v"), NOT_AUTHORIZED)
             check(given not in ctl(node.data, "client", "v"), "its story")
         check(not node.logged(f"{given}|{made}|{secret}"), "no token is logged")
-        with node_with(place, "") as node:
-            equal([reason(node, "bob?SDK=Python", secret), reason(node, made)], [BAD_PASSWORD] * 2)
 
 
 @OWN
@@ -155,29 +138,6 @@ def test_nulls_of_a_login_service_count_as_absent_by_an_option():
         for name in ("expire_at", "acl", "client_attrs"):
             broker.user(name)
         broker.refused(NOT_AUTHORIZED, "tenant")
-
-
-def renew(data, name, *words):
-    return ask(data, "user", "change", name, *words)["secrets"][0]["secret"]
-
-
-@slow
-@OWN
-def test_an_old_secret_ends_with_its_time_or_with_a_plain_change():
-    with folder() as place, node_with(place, "") as node:
-        old = add(node.data, "bob")
-        bob = node.client(user_name="bob", password=old)
-        lost, new = (renew(node.data, "bob", "--keep-old", "1h") for _ in range(2))
-        quiet(bob)
-        equal([reason(node, "bob", one) for one in (lost, old)], [BAD_PASSWORD, 0],
-              "after a repeat")
-        check("old one until" in ctl(node.data, "users"), "the list")
-        new = renew(node.data, "bob", "--keep-old", "1s")
-        bob.expect_end(LOGIN_EXPIRED)
-        equal([reason(node, "bob", one) for one in (old, new)], [BAD_PASSWORD, 0])
-        renew(node.data, "bob", "--keep-old", "1h")
-        renew(node.data, "bob", "--generate")
-        equal(reason(node, "bob", new), BAD_PASSWORD)
 
 
 @slow

@@ -2,7 +2,6 @@
 take every CONNACK error for final; limits of the node, which stay, are told."""
 import select
 import sys
-import time
 
 from tests.wire.auth.guarded import Guarded, passwd, user
 from tests.wire.clients.stock import Subscriber
@@ -10,8 +9,6 @@ from tests.wire.harness import OWN, main, slow
 from tools.testbed import check, equal
 from tools.testbed.packets import BAD_PASSWORD, QUOTA, connect, prop
 from tools.testbed.packets import user as user_property
-
-KEPT_OUT_S = 5  # how long a client waits for its CONNACK
 
 
 # -- what passes by itself
@@ -50,18 +47,13 @@ def test_many_with_passwords_of_their_own_and_a_short_timeout():
 
 @slow
 @OWN
-def test_a_client_waits_for_a_place_and_is_closed_without_a_word():
-    """TotalConnections, for all versions: 5 s, which all stock clients wait."""
+def test_a_client_that_has_waited_in_vain_for_a_place_is_logged():
+    """tests/scripts/access/tenant_limits.txt has the wait itself."""
     with Guarded(user("red/u") + "[tenant.red]\nTotalConnections = 1\n") as broker:
         broker.user("red/u", "first")
-        started = time.monotonic()
-        waiting = [broker.knock("red/u", version=version, client=f"v{version}")
-                   for version in (3, 4, 5)]
-        for client in waiting:
-            client.expect_end()
-            took = time.monotonic() - started
-            check(KEPT_OUT_S - 0.5 < took < KEPT_OUT_S + 5, f"closed after {took:.1f} s")
-        broker.wait_for_log("Client v5 .* disconnected: quota exceeded. .too many connections")
+        broker.knock("red/u", client="next").expect_end()
+        broker.wait_for_log("OUT_OF_TENANT_RESOURCE.*next.*connections")
+        broker.wait_for_log("Client next .* disconnected: quota exceeded. .too many connections")
 
 
 @slow

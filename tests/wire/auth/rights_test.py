@@ -5,7 +5,8 @@ rights to `revoked/#` are taken away, the rights service fails once for each top
 `unknown/`, and the cell goes on. Only the rights service can leave a right unknown. The outcome
 must then be that of `allowed`: nothing is lost, and nothing is refused.
 
-Persistent members of shared groups are not in the table.
+Persistent members of shared groups are not in the table. The rows that need neither SCRAM, a token
+nor a service are scripts: tests/scripts/access/rights_by_table.txt and rights_by_acl_file.txt.
 """
 import concurrent.futures
 import itertools
@@ -38,7 +39,7 @@ class World:
         service.answers.update({"/login": self.login_answer, "/rights": self.rights_answer})
         self.auth = ["http_remember_s = 0"]
         self.rest = user("home/admin", rules='publish = ["#"]\nsubscribe = ["#"]')
-        self.bob = entry("bob") + 'tenant = "home"\n'
+        self.bob = (entry if source == "scram" else user)("bob") + 'tenant = "home"\n'
         if decider in ("asked", "ignored"):
             self.auth.append(f'http_rights_url = "{service.url}/rights"')
         if source == "service":
@@ -275,9 +276,12 @@ def run_table(source, decider):
 
 
 for _source, _decider in itertools.product(SOURCES, DECIDERS):
-    if _decider != "login" or _source in ("token", "service"):  # others carry no rights
-        globals()[f"test_{_source}_with_rights_by_{_decider}"] = OWN(
-            lambda source=_source, decider=_decider: run_table(source, decider))
+    if _decider == "login" and _source not in ("token", "service"):
+        continue  # other logins carry no rights
+    if _decider in ("table", "file") and _source in ("password", "certificate"):
+        continue  # the scripts have them
+    globals()[f"test_{_source}_with_rights_by_{_decider}"] = OWN(
+        lambda source=_source, decider=_decider: run_table(source, decider))
 
 
 if __name__ == "__main__":

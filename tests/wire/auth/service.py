@@ -46,7 +46,8 @@ class Service:
         self.server = Server(("127.0.0.1", 0), Handler)
         self.server.daemon_threads = True
         self.url = f"http://127.0.0.1:{self.server.server_address[1]}"
-        threading.Thread(target=self.server.serve_forever, daemon=True).start()
+        # shutdown() waits for the next poll.
+        threading.Thread(target=self.server.serve_forever, args=(0.05,), daemon=True).start()
 
     def config(self, extra=""):
         lines = [f'[auth]\nhttp_url = "{self.url}/login"\nmax_failures_address = 0']
