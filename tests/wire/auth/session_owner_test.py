@@ -1,5 +1,6 @@
 """Rights and identity over the life of a session: whose a session is, and what a right that has
-gone still does for what is queued, retained, taken or left as a will; also after kill -9."""
+gone still does for what is queued, retained, taken or left as a will; also after kill -9.
+More rules are in tests/scripts/access/session_owners.txt."""
 import sys
 
 from tests.wire.auth.guarded import gets, sends, subscribes, user
@@ -23,28 +24,12 @@ def narrow():
     return user("bob", rules=NARROW) + user("all")
 
 
-def owned(setting, more=""):
+def owned(setting):
     return (f'[auth]\nforeign_session = "{setting}"\nmax_failures_address = 0\n' + ANYONE +
-            user("bob") + user("eve") + user("acme/bob") + more)
+            user("bob") + user("eve") + user("acme/bob"))
 
 
 # -- whose a session is
-
-@OWN
-def test_the_names_of_own_clients_give_nothing():
-    """Without users, a node believes no name and lets everybody in. So a client can say that it is
-    `$bridge`. It gets neither a reserved client id nor the topics that only own clients write."""
-    with Lasting(ANYONE) as broker:
-        for client in ("$bridge/far", "$bridge/$auto-1-1", "$bridge/$queue/0/device"):
-            broker.refused(0x85, "$bridge", client=client)
-        namesake = broker.user("$bridge", "mine")
-        sends(namesake, "$SYS/broker/connection/other/state", NOT_AUTHORIZED)
-        sends(namesake, "$SYS/broker/connection/mine/state", 0x10)
-    with Lasting(owned("refuse")) as broker:
-        leave(broker.stays("bob", "device"))
-        broker.refused(0x86, "$bridge", client="device", clean=False)
-        silent(broker.resumes("bob", "device", 1))
-
 
 @OWN
 def test_a_session_is_of_who_made_it():
@@ -81,27 +66,6 @@ def test_a_session_is_of_who_made_it():
             leave(broker.user("bob", client, version))
             quiet(broker.user("eve", client, version))  # it is nobody's now
             broker.forget_clients()
-
-
-@OWN
-def test_a_device_that_changes_its_account():
-    """It starts clean with the id it has always had. The id is free once its old account is
-    deleted, also after kill -9; if that is added again, it comes back to nothing."""
-    with Lasting(owned("refuse")) as broker:
-        for version in VERSIONS:
-            client = f"device{version}"
-            old = broker.resumes("bob", client, 0, version)
-            subscribe_all(old, ("bobs/#", 1), codes=[1])
-            leave(old)
-            sends(broker.user("bob", "writer"), "bobs/1", 0, b"for bob")
-            broker.write(owned("refuse").replace(user("bob"), ""))
-            broker.kill()
-            new = broker.user("eve", client, version)
-            broker.reload(owned("refuse"))
-            sends(broker.user("bob", "writer"), "bobs/2", 0x10, b"for nobody")
-            quiet(new)
-            leave(new)
-            quiet(broker.resumes("bob", client, 0, version))
 
 
 @slow
@@ -150,17 +114,6 @@ def test_a_session_is_dropped_for_a_new_owner():
                 leave(bob)
                 leave(broker.user("bob", client, version))
                 broker.forget_clients()
-
-
-@OWN
-def test_the_setting_is_reloaded():
-    with Lasting(owned("refuse")) as broker:
-        leave(broker.resumes("bob", "device", 0))
-        broker.refused(NOT_AUTHORIZED, "eve", client="device", clean=False)
-        broker.reload(owned("replace"))
-        quiet(broker.resumes("eve", "device", 0))
-        broker.reload(owned("refuse"))
-        broker.refused(NOT_AUTHORIZED, "bob", client="device", clean=False)
 
 
 # -- rights that have gone

@@ -1,115 +1,27 @@
-"""Users, roles, tenants, tokens and bans that operators change while the nodes run."""
+"""Stored users and tokens on real nodes: standard input, the audit log, large imports and backups.
+The rules are in tests/scripts/access/stored_users.txt."""
 import json
 import os
-import signal
 
 from tests.wire.admin.served import Served, Stream
-from tests.wire.auth.guarded import user
 from tests.wire.auth.stored_users import add, call, reason
 from tests.wire.harness import OWN, folder, main, memory, slow
-from tools.testbed import READY, Cluster, Node, ask, check, ctl, equal, output, until
-from tools.testbed.packets import BAD_PASSWORD, NOT_AUTHORIZED, puback, publish, suback, subscribe
+from tools.testbed import READY, Cluster, Node, check, ctl, equal, output, until
+from tools.testbed.packets import BAD_PASSWORD, NOT_AUTHORIZED
 
-BANNED, BY_OPERATOR = 0x8A, 0x98
+BANNED = 0x8A
 
 
-@slow
 @OWN
 @memory(200)
-def test_a_user_from_its_creation_to_its_deletion():
+def test_a_password_from_standard_input_replaces_a_secret():
     with folder() as data, Node(arguments=("--port", "0", "--data", data)) as node:
-        anonymous = node.client()
         secret = add(data, "bob")
-        anonymous.expect_end(NOT_AUTHORIZED)
-        check("exists already" in ctl(data, "user", "add", "bob", fails=True), "twice")
-        equal([reason(node, "bob", "wrong"), reason(node, "eve", secret)], [BAD_PASSWORD] * 2)
         bob = node.client(user_name="bob", password=secret)
-        ctl(data, "user", "disable", "bob")
-        bob.expect_end(NOT_AUTHORIZED)
-        equal(reason(node, "bob", secret), NOT_AUTHORIZED)
-        ctl(data, "user", "enable", "bob")
-        bob = node.client(user_name="default/bob", password=secret)
-        equal(reason(node, "bob", "sesame"), BAD_PASSWORD, "which the node remembers")
         ctl(data, "user", "change", "bob", "--ask-password", "--client-id", "one", stdin="sesame\n")
         bob.expect_end(NOT_AUTHORIZED)
-        equal([reason(node, "bob", secret, "one"), reason(node, "bob", "sesame", "two")],
-              [BAD_PASSWORD, NOT_AUTHORIZED])
-        bob = node.client("one", user_name="bob", password="sesame")
-        ctl(data, "user", "delete", "bob")
-        bob.expect_end(NOT_AUTHORIZED)
-        equal([reason(node, "bob", "sesame", "one"), reason(node)], [BAD_PASSWORD, NOT_AUTHORIZED])
-
-
-@OWN
-def test_roles_hold_for_connected_clients_and_through_a_reload():
-    with Served() as broker:
-        data = broker.data
-        bob = broker.subscriber("#", user_name="bob", password=add(data, "bob"))
-        check("does not exist" in ctl(data, "user", "add", "eve", "--roles", "own", fails=True), "")
-        check("allow read" in ctl(data, "role", "set", "own", "allow read #", fails=True), "")
-        ctl(data, "role", "set", "own", "deny publish %u/config", "allow all %u/#")
-        ctl(data, "user", "change", "bob", "--roles", "own")
-        for _ in range(2):
-            broker.client().send(publish("eve/a", "no"), publish("bob/config", "yes"))
-            equal(bob.next().payload, b"yes")
-            bob.exchange(publish("bob/config", "x", 1, 1), puback(1, NOT_AUTHORIZED))
-            bob.exchange(subscribe(1, "eve/#"), suback(1, NOT_AUTHORIZED))
-            broker.process.send_signal(signal.SIGHUP)
-            broker.wait_for_log("reload: ")
-        check("still has" in ctl(data, "role", "delete", "own", fails=True), "a role in use")
-
-
-@slow
-@OWN
-def test_tenants_and_the_names_of_files():
-    with Served(more=user("home/ann")) as broker:
-        data = broker.data
-        for words in ("user add home/ann", "user delete home/ann", "tenant disable home",
-                      "tenant delete default", "token add ops", "token delete ops"):
-            check("configuration" in ctl(data, *words.split(), fails=True), words)
-        check("tenant add" in ctl(data, "user", "add", "shop/bob", fails=True), "no tenant")
-        ctl(data, "tenant", "add", "shop")
-        ctl(data, "limit", "shop", "MaximumQoS", "1")
-        login, other = {"user_name": "shop/bob", "password": add(data, "shop/bob")}, broker.client()
-        for words, why in (("kick user shop/bob", BY_OPERATOR), ("kick tenant shop", BY_OPERATOR),
-                           ("tenant disable shop", NOT_AUTHORIZED)):
-            bob = broker.client(**login)
-            ctl(data, *words.split())
-            bob.expect_end(why)
-        other.exchange("c0 00", "d0 00")
-        equal(reason(broker, *login.values()), NOT_AUTHORIZED)
-        equal([(one["name"], one["source"]) for one in ask(data, "users")["users"]],
-              [("home/ann", "file"), ("shop/bob", "stored")])
-        check("still has users" in ctl(data, "tenant", "delete", "shop", fails=True), "in use")
-        ctl(data, "user", "delete", "shop/bob")
-        ctl(data, "tenant", "delete", "shop")
-        equal(ask(data, "limits")["limits"], [])
-
-
-@slow
-@OWN
-def test_bans():
-    with Served() as broker:
-        data = broker.data
-        secret = add(data, "bob")
-        for ban, other in ((("client", "one"), 0), (("user", "bob"), 0),
-                           (("address", "127.0.0.0/8"), BANNED)):
-            bob = broker.client("one", user_name="bob", password=secret)
-            ctl(data, "ban", *ban, "--reason", "a test")
-            bob.expect_end(BY_OPERATOR)
-            equal([reason(broker, "bob", secret, "one", level) for level in (5, 4)], [BANNED, 5])
-            equal(reason(broker), other, "another client")
-            ctl(data, "publish", "a", "own clients are not banned")
-            check("a test" in ctl(data, "bans"), "the reason")
-            ctl(data, "unban", *ban)
-        for wrong in (("address", "localhost"), ("user", "typo/bob"), ("topic", "a")):
-            ctl(data, "ban", *wrong, fails=True)
-        for name, seconds in (("a", "1"), ("b", "3600"), ("c", "0")):
-            ctl(data, "ban", "client", name, "--seconds", seconds)
-        until(lambda: reason(broker, client="a") == 0, "the end of a ban")
-        first = broker.ask("bans", limit=1)
-        second = broker.ask("bans", after=first["next"])
-        equal([one["name"] for one in first["bans"] + second["bans"]], ["b", "c"])
+        equal([reason(node, "bob", secret, "one"), reason(node, "bob", "sesame", "two"),
+               reason(node, "bob", "sesame", "one")], [BAD_PASSWORD, NOT_AUTHORIZED, 0])
 
 
 @slow
@@ -175,32 +87,16 @@ def test_a_cluster_its_stop_and_its_backup():
         cluster.wait_until_ready()
         data, file = cluster.data(0), os.path.join(cluster.folder.name, "backup")
         token = add(data, "robot", "--role", "operate", noun="token")
-
-        def create(index, name):
-            """A node refuses stored tokens in the moment of an election."""
-            answers = []
-            until(lambda: answers.append(call(cluster, index, token, "user-add", name=name))
-                  or answers[-1][0] != 503, "a lease")
-            equal(answers[-1][0], 200, answers[-1][1])
-            return answers[-1][1]["secrets"][0]["secret"]
-        for number in range(60):
-            secret = create(number % 3, f"u{number}")
-            equal(reason(cluster.nodes[(number + 1) % 3], f"u{number}", secret), 0)
-        for words, why in ((("ban", "user", "eve"), BY_OPERATOR),
-                           (("user", "delete", "joe"), NOT_AUTHORIZED)):
-            login = {"user_name": words[2], "password": create(1, words[2])}
-            clients = [node.client(**login) for node in cluster.nodes]
-            ctl(data, *words)
-            for client in clients:
-                client.expect_end(why)
+        secret, deleted = add(data, "bob"), add(data, "joe")
+        ctl(data, "user", "delete", "joe")
         for words in ("ban client bad", "limit default MaximumQoS 1", "drain node3",
                       "balancer inbox.range_leader off", "tune inbox.range_split max_ranges 33"):
             ctl(data, *words.split())
         ctl(data, "backup", file)
 
         def is_whole(node):
-            equal(node.client(user_name="u59", password=secret).connack.properties[0x24], 1, "QoS")
-            equal([reason(node, "u59", secret, "bad"), reason(node, *login.values()), reason(node)],
+            equal(node.client(user_name="bob", password=secret).connack.properties[0x24], 1, "QoS")
+            equal([reason(node, "bob", secret, "bad"), reason(node, "joe", deleted), reason(node)],
                   [BANNED, BAD_PASSWORD, NOT_AUTHORIZED])
         for index in range(3):
             cluster.kill(index)
