@@ -1,17 +1,15 @@
 """Clients in the shapes of well-known software: what they send, in its order and numbers, and what
-they count on. The clients themselves: stock_test.py."""
+they count on. The smaller ones are in tests/scripts/sessions/client_patterns.txt, and the clients
+themselves in stock_test.py."""
 import json
 import struct
 import sys
 import time
 
 from tests.wire.harness import OWN, brokers, main, slow
-from tests.wire.messages import leave
 from tests.wire.retained.helpers import retain, retained_now
 from tools.testbed import Node, check, equal, until
-from tools.testbed.packets import (PINGREQ, PINGRESP, connect, disconnect, prop, puback, pubcomp,
-                                   publish, pubrec, pubrel, suback, subscribe, unsuback,
-                                   unsubscribe, user)
+from tools.testbed.packets import PINGREQ, PINGRESP, puback, publish, suback, subscribe
 
 BOTH = brokers(1, 4)
 
@@ -93,67 +91,6 @@ def test_home_assistant(broker):
     forget(broker, "dev/#")
 
 
-# -- zigbee2mqtt: long names with spaces and other scripts, expiry on retained, availability
-
-@BOTH
-def test_zigbee2mqtt(broker):
-    names = ["Wohnzimmer/Stehlampe gro\u00df", "\u0160kolka/sv\u011btlo", "\u5ba2\u5385/\u706f",
-             "0x00158d0001abcdef", "A name of a device that is rather long, with (brackets) & more"]
-    for version in (4, 5):
-        client = broker.client("mqttjs_12ab34cd", version, keep_alive=60,
-                               will=("zigbee2mqtt/bridge/state", '{"state":"offline"}', 1, True,
-                                     b""))
-        client.subscribe("zigbee2mqtt/#")
-        expiry = prop(0x02, 600) if version == 5 else b""
-        for name in names:
-            for topic, text in ((f"zigbee2mqtt/{name}", '{"linkquality":87}'),
-                                (f"zigbee2mqtt/{name}/availability", '{"state":"online"}')):
-                client.send(publish(topic, text, 1, 5, version, retain=True, properties=expiry))
-                got = {client.next().type, client.next().type}  # PUBACK and its own message
-                equal(got, {3, 4})
-        stored = retained_now(broker, "zigbee2mqtt/#")
-        equal(set(stored), {f"zigbee2mqtt/{n}{s}" for n in names for s in ("", "/availability")})
-        asked = broker.client("", version)
-        asked.send(publish(f"zigbee2mqtt/{names[0]}/set", '{"state":"ON"}', version=version))
-        equal(client.next().payload, b'{"state":"ON"}')
-        client.reset()
-        until(lambda: "zigbee2mqtt/bridge/state" in retained_now(broker, "zigbee2mqtt/bridge/#"),
-              "the bridge is offline")
-        forget(broker, "zigbee2mqtt/#")
-
-
-# -- Node-RED: v5 with subscription identifiers, the same filter from several nodes, unsubscribes
-
-@BOTH
-def test_node_red(broker):
-    flow = broker.client("nodered_1", 5, keep_alive=60, clean=True,
-                         will=("nodered/status", "gone", 0, False, b""))
-    for number, (name, options) in enumerate((("sensors/+/temp", 2 | 8), ("sensors/#", 0 | 8),
-                                              ("sensors/kitchen/temp", 1 | 4)), 1):
-        flow.exchange(subscribe(number, (name, options), properties=prop(0x0B, number)),
-                      suback(number, options & 3))
-    source = broker.client("nodered_2", 5)
-    sent = prop(0x03, "application/json") + prop(0x08, "reply/here") + prop(0x09, b"id") + user(
-        "from", "flow")
-    source.exchange(publish("sensors/kitchen/temp", '{"t":21}', 2, 7, properties=sent), pubrec(7))
-    source.exchange(pubrel(7), pubcomp(7))
-    got = flow.next()
-    equal((got.qos, sorted(got.properties.pop(0x0B))), (2, [1, 2, 3]), "one copy for three nodes")
-    equal(got.properties, {0x03: b"application/json", 0x08: b"reply/here", 0x09: b"id",
-                           0x26: [(b"from", b"flow")]})
-    flow.exchange(pubrec(got.packet_id), pubrel(got.packet_id))
-    flow.send(pubcomp(got.packet_id))
-    # A flow is deployed anew: unsubscribed, subscribed again, on the same connection.
-    flow.exchange(unsubscribe(8, "sensors/+/temp", "sensors/#", "sensors/kitchen/temp"),
-                  unsuback(8, 0, 0, 0))
-    flow.exchange(subscribe(9, ("sensors/#", 1), properties=prop(0x0B, 4)), suback(9, 1))
-    source.exchange(publish("sensors/hall", "x", 1, 8), puback(8))
-    got = flow.next()
-    equal(got.properties, {0x0B: [4]})
-    flow.send(puback(got.packet_id), disconnect())
-    flow.expect_end()
-
-
 # -- MQTT Explorer: `#` and `$SYS/#` at once on a broker full of retained messages
 
 @BOTH
@@ -188,29 +125,6 @@ def test_mqtt_explorer(broker):
     for i in range(3000):
         publisher.send(publish(f"tree/{i // 100}/{i}", "", retain=True))
     publisher.exchange(PINGREQ, PINGRESP)
-
-
-# -- Telegraf: a persistent session, and no SUBSCRIBE when the broker says that it has one
-
-@BOTH
-def test_telegraf(broker):
-    """Session present is never claimed without the subscriptions of the session."""
-    for version in (4, 5):
-        expiry = prop(0x11, 3600) if version == 5 else b""
-        broker.client("telegraf", 5).close()
-        for turn in range(4):
-            telegraf = broker.client("telegraf", version, clean=False, properties=expiry)
-            if not telegraf.connack.present:
-                telegraf.subscribe(("telegraf/+/cpu", 1))
-            broker.client("", 5).ask(publish("telegraf/host/cpu", str(turn), 1, 1))
-            got = telegraf.next()
-            equal(got.payload, str(turn).encode(), "the subscription is there, told or made")
-            telegraf.send(puback(got.packet_id))
-            telegraf.exchange(PINGREQ, PINGRESP)
-            if turn % 2:
-                telegraf.reset()
-            else:
-                leave(telegraf)
 
 
 # -- Sparkplug B: NDEATH as will with bdSeq, births in sequence, a primary host with STATE
@@ -300,26 +214,6 @@ def test_camera_frames():
                 equal({p.topic: (len(p.payload), set(p.payload)) for p in got},
                       {f"frigate/{i}": (sizes[(turn + i) % 3], {turn}) for i in range(3)})
         check(slowest < 2, f"a button took {slowest:.2f} s")
-
-
-# -- those who try again: 3.1 after 3.1.1, a bridge without its bit, ESPHome with its id
-
-@BOTH
-def test_fall_back_to_what_is_spoken(broker):
-    """A client that is told 0x01 tries the version below; a bridge that is taken keeps its bit."""
-    for level in (6, 0x86, 0x85):
-        client = broker.socket(4)
-        client.exchange(connect("falls back", 4, level=level), "20020001")
-        client.expect_end()
-    broker.client("falls back", 4).exchange(PINGREQ, PINGRESP)
-    for version in (3, 4):
-        client = broker.client("esp_home:12-ab", version, clean=False, keep_alive=15,
-                               will=("esp/status", "offline", 0, True, b""))
-        client.send(publish("esp/status", "online", 0, version=version, retain=True))
-        client.exchange(PINGREQ, PINGRESP)
-        leave(client)
-    equal(retained_now(broker, "esp/#"), {"esp/status": b"online"}, "no will after DISCONNECT")
-    forget(broker, "esp/#")
 
 
 if __name__ == "__main__":
