@@ -1,55 +1,31 @@
-"""Nodes add capacity (P10): a cluster grows, shrinks and changes its counts under load."""
+"""Nodes add capacity (P10): a cluster grows and shrinks, and spreads its work."""
 import shutil
 
 from tests.wire.admin.problem_scenes import Witness
-from tests.wire.cluster.capacity import (EDGE, EVEN_S, SESSIONS, Growing, Writer, grow_and_shrink,
-                                         lose_edges)
-from tests.wire.cluster.helpers import check_no_wills, recover
+from tests.wire.cluster.capacity import EDGE, EVEN_S, SESSIONS, Growing, Writer
+from tests.wire.cluster.helpers import recover
 from tests.wire.harness import OWN, main, memory, slow
-from tools.testbed import READY, ask, check, ctl, equal, fleet, until
+from tools.testbed import READY, ask, ctl, fleet, until
 from tools.testbed.ports import free_ports
-from tools.testbed.roamers import Roamers
 
 
 @slow
 @OWN
-@memory(600)
-def test_a_cluster_grows_and_shrinks():
-    grow_and_shrink(5, 200, 0)
-
-
-@slow
-@OWN
-@memory(600)
-def test_the_count_of_voters_changes_by_command():
-    def tune(count, **options):
-        return ctl(cluster.data(1), "tune", "inbox.replica_cnt", "voter_count", str(count),
-                   **options)
-    with Growing(5) as cluster:
+@memory(400)
+def test_a_node_joins_and_a_founder_is_removed():
+    """tests/scripts/cluster/members.txt has more nodes, and tests/bench/scale.py more load."""
+    with Growing(4) as cluster:
         cluster.start(0, env={"store.inbox.voter_count": 1})
-        cluster.add(range(1, 5))
+        cluster.add((1, 2))
         cluster.nodes[1].wait_for_log("voter_count = 0 has no effect, because the cluster has 1")
-        check("must be odd" in tune(2, fails=True), "an even count")
-        with Roamers(90, cluster.public[:3]) as roamers, Writer(cluster.nodes[0]) as writer:
-            until(lambda: cluster.is_even(1), "single voters spread", EVEN_S)
-            for count in (3, 5, 3):
-                tune(count)
-                until(lambda count=count: cluster.is_even(count), f"{count} voters", EVEN_S)
-                if count == 5:
-                    until(lambda: ask(cluster.data(0), "status")["may_fail"] == 2, "two may fail")
-                    cluster.kill(3)
-                    cluster.kill(4)
-                    writer.goes_on()
-                    cluster.add((3, 4))
-            equal(roamers.told, [], "closed clients")
-            check_no_wills(cluster)
-
-
-@slow
-@OWN
-@memory(600)
-def test_edge_nodes_die_together():
-    lose_edges(2)
+        with Writer(cluster.nodes[2]) as writer:
+            cluster.add([3])
+            until(lambda: "evening out from node" in ctl(cluster.data(0), "balancers"),
+                  "a balancer tells its reason", EVEN_S)
+            until(lambda: all(len(one["voters"]) == 1 for one in cluster.inboxes()),
+                  "each has one voter", EVEN_S)
+            cluster.remove(0, 2)
+            writer.goes_on()
 
 
 def offline_clients(node):

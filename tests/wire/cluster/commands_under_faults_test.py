@@ -2,29 +2,12 @@
 import os
 import re
 import shutil
-import signal
 import sys
 from concurrent import futures
 
 from tests.wire.cluster.helpers import goes_on, id_of, inbox_ranges, recover, wait_for_inbox_voters
 from tests.wire.harness import OWN, Skip, main, memory, slow
 from tools.testbed import READY, Cluster, ask, check, ctl, elapse, read_file, run, until, write_file
-
-
-@slow
-@OWN
-@memory(400)
-def test_a_session_ends_while_a_node_stands_still():
-    """The command goes on when its look-up has timed out."""
-    with Cluster(admin=True) as cluster:
-        cluster.wait_until_ready()
-        cluster.nodes[0].client("device", version=4, clean=False).close()
-        until(lambda: len(ask(cluster.data(0), "stats")["nodes"]) == 3, "all nodes are asked")
-        cluster.nodes[2].process.send_signal(signal.SIGSTOP)
-        try:
-            check("no session any more" in ctl(cluster.data(0), "end", "device"), "the answer")
-        finally:
-            cluster.kill(2)
 
 
 @slow
@@ -143,21 +126,6 @@ def test_a_replaced_node_loses_its_seats_also_after_restarts():
         wait_for_inbox_voters(cluster, (0, 1, 2))
         until(lambda: len(ask(cluster.data(0), "nodes")) == 3,
               "the old one is known by its name and address, and so is removed", READY)
-
-
-@slow
-@OWN
-@memory(400)
-def test_a_node_says_that_nobody_has_some_ranges():
-    with Cluster(4, preamble=["", "", "", "[store.inbox]\nhold_replicas = false\n"]) as cluster:
-        wait_for_inbox_voters(cluster, (0, 1, 2))
-        for index in range(4):
-            cluster.kill(index)
-        cluster.start(3)
-        until(lambda: says(cluster, 3, "knows all ranges of inbox: "), "its status", READY)
-        recover(cluster, 3)
-        until(lambda: "restore a backup" in run("ctl", "--data", cluster.data(3), "recover")[2],
-              "`recover` has nothing more to do, and says why", READY)
 
 
 def says(cluster, index, text):

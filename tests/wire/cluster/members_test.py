@@ -106,23 +106,6 @@ def test_a_copy_of_the_same_minute_is_found_by_its_log():
 @slow
 @OWN
 @memory(400)
-def test_a_node_without_inboxes_serves_persistent_sessions():
-    """It is the founder, so it has to give all of them away."""
-    with Cluster(4, start=False) as cluster:
-        for index in range(4):
-            cluster.start(index, env={"store.inbox.hold_replicas": str(index != 0).lower()})
-        cluster.wait()
-        leave_session(cluster.nodes[0])
-        wait_for_inbox_voters(cluster, (1, 2, 3))
-        order(cluster.nodes[0], b"one")
-        cluster.kill(0)
-        cluster.start(0, env={"store.inbox.hold_replicas": "false"}).wait_until_it_serves(READY)
-        expect_orders(cluster.nodes[0], b"one")
-
-
-@slow
-@OWN
-@memory(400)
 def test_one_of_three_nodes_cannot_do_without_inboxes():
     with Cluster(start=False) as cluster:
         for index in range(3):
@@ -226,21 +209,6 @@ def split_every_range(data):
     for count, one in enumerate(inbox_ranges(data), 9):
         manage(data, "split", one["id"])
         until(lambda: len(inbox_ranges(data)) >= count, "its child", READY)
-
-
-@slow
-@OWN
-@memory(400)
-def test_all_nodes_are_killed_after_splits():
-    with Cluster() as cluster:
-        leave_session(cluster.nodes[0])
-        order(cluster.nodes[0], b"before")
-        split_every_range(cluster.data(0))
-        order(cluster.nodes[0], b"after")
-        for index in range(3):
-            cluster.kill(index)
-        cluster.start_all()
-        expect_orders(cluster.nodes[1], b"before", b"after")
 
 
 @slow

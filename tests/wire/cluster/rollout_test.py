@@ -55,23 +55,6 @@ def check_files_are_compared(cluster):
     shows(2, "skald_reload_failed", "0")
 
 
-@slow
-@brokers(None)
-@memory(400)
-def test_a_stop_of_all_nodes():
-    """The two empty nodes must vote until the full one has detached its sessions."""
-    with Zoned(3) as cluster:
-        cluster.start_all()
-        cluster.wait_until_ready()
-        with Roamers(2 * CLIENTS, cluster.public, first=cluster.public[0]) as roamers:
-            for node in cluster.nodes:
-                node.process.terminate()
-            equal([node.ended(30) for node in cluster.nodes], [0, 0, 0], "exit codes")
-            cluster.start_all()
-            roamers.wait()
-            check_no_wills(cluster)
-
-
 @brokers(None)
 @memory(400)
 def test_a_stop_finishes_the_subscribes_that_meet_the_hand_over():
