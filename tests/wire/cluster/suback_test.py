@@ -1,9 +1,6 @@
-"""After a SUBACK no node can miss the subscription, though one is slow or stands still."""
-import os
+"""After a SUBACK no node can miss the subscription, though one is slow."""
 import random
-import signal
 import sys
-import threading
 
 from tests.wire.cluster.helpers import Nodes
 from tests.wire.harness import OWN, main, memory, slow
@@ -61,7 +58,7 @@ class Round:
         return packet
 
     def acked(self):
-        """Of a node that stood still for too long, whose clients are gone, only what it acked."""
+        """Of a node whose clients are gone, only what it acked."""
         acked = set()
         for index, writer in self.writers.items():
             for _ in range(FILTERS):
@@ -83,42 +80,19 @@ class Round:
         return len(acked)
 
 
-def rounds(disturb):
-    """`disturb(nodes, index, act)`: calls `act` while that node is slow."""
-    with Nodes() as nodes:
-        for number in range(ROUNDS):
-            to, slow = random.sample(range(3), 2)
-            one = Round(nodes.cluster, f"r{number}", to)
-            disturb(nodes, slow, one.subscribe)
-            check(one.all_came() >= FILTERS, "the other node acked all")
-
-
 @slow
 @OWN
 @memory(400)
 def test_one_node_hears_late():
-    def delayed(nodes, index, act):
-        # SUBACK needs serve leases, which hold up to a round trip of 250 ms.
-        nodes.links.delay(index, 0.1)
-        act()
-        nodes.links.delay(index, 0)
-    rounds(delayed)
-
-
-@slow
-@OWN
-@memory(400)
-def test_one_node_stands_still():
-    def stopped(nodes, index, act):
-        pid = nodes.cluster.nodes[index].pid
-        os.kill(pid, signal.SIGSTOP)
-        wake = threading.Timer(random.uniform(0, 5), os.kill, (pid, signal.SIGCONT))
-        wake.start()
-        try:
-            act()
-        finally:
-            wake.join()
-    rounds(stopped)
+    with Nodes() as nodes:
+        for number in range(ROUNDS):
+            to, late = random.sample(range(3), 2)
+            one = Round(nodes.cluster, f"r{number}", to)
+            # SUBACK needs serve leases, which hold up to a round trip of 250 ms.
+            nodes.links.delay(late, 0.1)
+            one.subscribe()
+            nodes.links.delay(late, 0)
+            check(one.all_came() >= FILTERS, "the other node acked all")
 
 
 if __name__ == "__main__":

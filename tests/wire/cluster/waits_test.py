@@ -1,5 +1,5 @@
 """No client waits for ever (docs/reference/waits.md): the quorum is cut under each wait, in each
-version."""
+version. tests/scripts/cluster/waits*.txt cut that of the other stores."""
 import sys
 import time
 
@@ -38,7 +38,7 @@ def prepare_waits(node, version):
         "CONNECT": (node.socket(version), connect(f"new-{version}", version))}
 
 
-def every_wait_ends(settings, victims, may_succeed=()):
+def every_wait_ends(settings, victims):
     with Cluster(start=False) as cluster:
         cluster.start_all(env=settings)
         waits = [(name, *wait) for version in (3, 4, 5)
@@ -52,7 +52,7 @@ def every_wait_ends(settings, victims, may_succeed=()):
             what = f"{name} in version {client.version}"
             check(client.readable(max(0, deadline - time.monotonic())), f"{what} still waits")
             got = client.receive()
-            if got is None or name in may_succeed:
+            if got is None:
                 continue
             answer = Packet(got, client.version)
             check(client.version == 5 and answer.type in (PUBACK, DISCONNECT) and
@@ -62,26 +62,10 @@ def every_wait_ends(settings, victims, may_succeed=()):
 @slow
 @OWN
 @memory(400)
-def test_no_range_has_a_quorum():
-    every_wait_ends({}, victims=(0, 1))
-
-
-@slow
-@OWN
-@memory(400)
-def test_only_the_inboxes_have_none():
+def test_only_the_inboxes_have_no_quorum():
     """Their one voter is the founder. The other nodes keep their liveness epochs and leases."""
     every_wait_ends({"store.inbox.voter_count": 1,
                      "store.inbox.balancer.replica_cnt.max_difference": 1000}, victims=(0,))
-
-
-@slow
-@OWN
-@memory(400)
-def test_only_the_retained_messages_have_none():
-    """The other nodes keep their liveness epochs, and serve for as long as their leases last."""
-    every_wait_ends({"store.retain.voter_count": 1}, victims=(0,), may_succeed=(
-        "SUBSCRIBE", "UNSUBSCRIBE", "QoS 1", "QoS 2", "PUBREL", "PUBREC", "takeover", "CONNECT"))
 
 
 @slow
