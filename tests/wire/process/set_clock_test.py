@@ -1,5 +1,6 @@
-"""The machine's clock is set while nodes run: times of day follow it, and nothing expires early."""
-import calendar
+"""The machine's clock is set while nodes run: sinks, logs, backups and the data directory.
+
+tests/scripts/cluster/set_clock.txt and times_of_day.txt have the rules."""
 import contextlib
 import json
 import re
@@ -13,19 +14,17 @@ from tests.wire.clocks import DAY, WallClock
 from tests.wire.harness import brokers, folder, main, on_one_and_three, preloaded, slow
 from tests.wire.messages import gets
 from tests.wire.sessions.backlog import Site
-from tools.testbed import check, ctl, equal, run, until, write_file
+from tools.testbed import check, ctl, equal, run, write_file
 from tools.testbed.packets import prop, puback, publish
-
-TENANT = '[tenant.default]\npresence = "events"\npublisher_properties = true\n'
 
 
 @contextlib.contextmanager
-def wrong_by(seconds, count, env=None):
+def wrong_by(seconds, count):
     """Nodes that have started with a wrong clock, and that clock."""
     with folder() as place:
         clock = WallClock(place)
         clock.step(seconds)
-        with preloaded(clock.library, WALL_STEP=clock.file), Site(count, env, TENANT) as site:
+        with preloaded(clock.library, WALL_STEP=clock.file), Site(count) as site:
             yield site, clock
 
 
@@ -41,7 +40,7 @@ def leave_things(site):
     ctl(site.data(0), "declare", "jobs", "a")
     site.nodes[0].client().exchange(
         publish("a", "x", 1, 1, retain=True, properties=prop(0x02, DAY)), puback(1))
-    return ctl(site.data(0), "ban", "client", "noisy", "--seconds", str(DAY))
+    ctl(site.data(0), "ban", "client", "noisy", "--seconds", str(DAY))
 
 
 def is_about(ms, in_s, what):
@@ -56,57 +55,6 @@ def has_things(site):
                    site.nodes[-1].subscriber(("a", 1))):
         gets(client, b"x")
     is_about(site.ask("bans")["bans"][0]["until_ms"], DAY, "the end of the ban")
-
-
-@slow
-@on_one_and_three
-def test_restarts_expire_nothing(count):
-    for seconds in (-2 * DAY, 2 * DAY):
-        with wrong_by(seconds, count) as (site, clock):
-            clock.step(0)
-            leave_things(site)
-            site.stop()
-            site.start_all()
-            for index in range(count):
-                site.kill(index)
-            site.start_all()
-            has_things(site)
-
-
-def times_of_day(site):
-    """(name, ms since 1970, seconds from now) of the times that Skald tells."""
-    events = site.nodes[-1].subscriber("$SYS/brokers/+/clients/reader/disconnected", name="here")
-    told = re.search(r"until (.*) UTC", leave_things(site)).group(1)
-    yield "ban", calendar.timegm(time.strptime(told, "%Y-%m-%d %H:%M:%S")) * 1000, DAY
-    yield "bans", site.ask("bans")["bans"][0]["until_ms"], DAY
-    event = json.loads(events.next().payload)
-    for name in ("ts", "connected_at", "disconnected_at"):
-        yield name, event[name], 0
-    yield "$timestamp", int(site.nodes[-1].subscriber("a").next().properties[0x26][0][1]), 0
-    for words in (("retained", "a"), ("peek", "jobs"), ("queue", "reader")):
-        message = site.ask(*words)["messages"][0]
-        yield words[0], message["received_ms"], 0
-        yield words[0], message["expires_ms"], DAY
-    site.back("online")
-    for name in ("reader", "online"):
-        yield name, site.ask("client", name)["client"][0]["since_ms"], 0
-    for node in site.ask("status")["nodes"]:
-        yield "serves since", node["epoch"], 0
-    start = re.search(r"\nprocess_start_time_seconds (\S+)", site.endpoint(0).metrics_page())[1]
-    yield "start", float(start) * 1000, 0
-
-
-@slow
-@on_one_and_three
-def test_times_of_day_follow_the_clock(count):
-    for seconds in (-2 * DAY, 2 * DAY):
-        with wrong_by(seconds, count) as (site, clock):
-            clock.step(0)
-            until(lambda: abs(site.ask("status")["nodes"][0]["epoch"] / 1000 - time.time()) < 600,
-                  "the status has the right time")
-            set_right(site, clock)
-            for what, ms, in_s in times_of_day(site):
-                is_about(ms, in_s, what)
 
 
 @brokers(None)
@@ -161,6 +109,8 @@ def test_a_restore_expires_nothing(count):
 def test_a_directory_remembers_the_clock_and_notices_damage_to_that():
     with wrong_by(-2 * DAY, 1) as (site, clock):
         set_right(site, clock)
+        start = re.search(r"\nprocess_start_time_seconds (\S+)", site.endpoint(0).metrics_page())[1]
+        is_about(float(start) * 1000, 0, "the start of the process")
         leave_things(site)
         site.kill(0)
         site.start_all()
