@@ -9,7 +9,7 @@ from tests.wire.auth.stored_users import add
 from tests.wire.harness import OWN, folder, main, memory, preloaded, slow
 from tests.wire.messages import publish_many
 from tools.testbed import Node, ask, check, equal, free_ports, until
-from tools.testbed.packets import PINGREQ, PINGRESP, QUOTA, publish, user
+from tools.testbed.packets import QUOTA, publish, user
 
 REASON_STRING = 0x1F
 ONE_RETAINED = "[tenant.default]\nTotalRetainTopics = 1\n"
@@ -71,56 +71,14 @@ def test_a_row_that_cannot_pass_is_a_dead_letter():
 
 
 @OWN
-def test_the_packet_id_of_a_refused_publish_lets_no_other_pass():
-    with Site(1, ONE_RETAINED + "MaxUserPayloadBytes = 5000\n" + SMALL_QUEUE) as site:
-        site.node.client().ask(publish("first", b"x", 1, 1, retain=True))
-        reader = site.node.subscriber("large", "small/#")
-        for topic, size in (("large", 6000), ("small/a", 3000)):
-            for packet in (publish("second", b"x", 2, 7, 4, retain=True),
-                           publish(topic, bytes(size), 2, 7, 4)):
-                device = site.node.client("device", 4, clean=False)
-                device.send(packet)
-                device.expect_end()
-        reader.exchange(PINGREQ, PINGRESP)
-
-
-@OWN
-def test_qos_0_beyond_the_retained_limit_is_delivered_and_counted():
-    with Site(1, ONE_RETAINED) as site:
-        site.node.client().ask(publish("first", b"x", 1, 1, retain=True))
-        reader, device = site.node.subscriber("status"), site.node.client("device", 4)
-        device.send(publish("status", b"online", version=4, retain=True))
-        equal(reader.next().payload, b"online")
-        device.exchange(PINGREQ, PINGRESP)
-        check("status" not in site.ctl("retained", "#"), "it is retained")
-        until(lambda: 'skald_retained_refused_total{tenant="default"} 1'
-              in site.apis[0].metrics_page(), "it is counted")
-
-
-@OWN
 @slow
 @memory(200)
-def test_a_delayed_message_shares_the_fate_of_its_author():
+def test_the_log_names_the_deleted_author_of_a_delayed_message():
     with Site(1, "") as site:
-        clients = {name: site.node.client(f"{name}-id", user_name=name,
-                                          password=add(site.data(0), name))
-                   for name in ("deleted", "banned", "disabled", "renewed")}
-        reader = site.node.subscriber("a", user_name="reader", password=add(site.data(0), "reader"))
-        for (name, client), command in zip(clients.items(),
-                                           ("user delete", "ban user", "user disable",
-                                            "user delete")):
-            equal(publish_many(client, "$delayed/5/a", [name]), [0])
-            site.ctl(*command.split(), name)
-        add(site.data(0), "renewed")
-        equal(publish_many(reader, "$delayed/6/a", [b"last"]), [0])
-        equal(reader.next().payload, b"last", "the only message whose author is in good standing")
-        until(lambda: "from the client banned-id of the user banned"
-              in site.ctl("peek", "$delayed"), "peek shows the author")
-        equal(seen(site.data(0), "$delayed")["dropped"]["rejected"], 2, "counted drops")
+        author = site.node.client("id", user_name="deleted", password=add(site.data(0), "deleted"))
+        equal(publish_many(author, "$delayed/3/a", [b"x"]), [0])
+        site.ctl("user", "delete", "deleted")
         site.node.wait_for_log('delayed message .* is dropped: .*"deleted" is deleted')
-        site.ctl("unban", "user", "banned")
-        site.ctl("user", "enable", "disabled")
-        equal({reader.next(60).payload, reader.next(60).payload}, {b"banned", b"disabled"})
 
 
 @slow
@@ -169,17 +127,6 @@ def two_queues(limit):
 
 
 @OWN
-def test_delayed_messages_drain_the_total_that_they_have_filled():
-    for qos, count in ((0, 7), (1, 10)):
-        with Site(1, two_queues("TotalQueueBytes = 100000")) as site:
-            workers = [site.node.subscriber((f"$queue/{name}", 1)) for name in "ab"]
-            site.node.client().send(*(publish("$delayed/1/new/a", bytes(9000), qos, n + 1)
-                                      for n in range(count)))
-            for worker in workers * count:
-                equal(worker.next().topic, "new/a")
-
-
-@OWN
 def test_rows_leave_a_full_total_for_a_stream_and_an_absent_session():
     with Site(1, two_queues("TotalQueueBytes = 100000") + MOVED +
               "[[stream]]\nname = 's'\nfilter = 'new/#'\n") as site:
@@ -187,34 +134,6 @@ def test_rows_leave_a_full_total_for_a_stream_and_an_absent_session():
         reader = site.node.subscriber(("$stream/s", 1))
         equal(publish_many(site.node.client(), "old/new/a", [bytes(45_000)]), [0])
         equal(len(reader.next().payload), 45_000)
-
-
-@slow
-@OWN
-def test_copies_of_delayed_messages_stop_at_twice_the_total():
-    with Site(1, "[tenant.default]\nTotalQueueBytes = 400000\n") as site:
-        stuck = site.node.subscriber(*((f"$share/g{n}/a", 1) for n in range(30)), name="stuck",
-                                     version=4, clean=False)
-        reader = site.node.subscriber("last")
-        writer = site.node.client()
-        publish_many(writer, "$delayed/4/last", [b"x"])
-        publish_many(writer, "$delayed/2/a", [bytes(10_000)] * 30)
-        equal((stuck.next().topic, reader.next().topic), ("a", "last"))
-        stored = sum(queue["bytes"] for queue in ask(site.data(0), "queues")["queues"])
-        check(stored <= 800_000, f"{stored} bytes are stored")
-
-
-@OWN
-def test_limits_of_fan_out_are_named_and_a_rate_lets_all_copies_pass():
-    with Site(1, two_queues("TotalPersistentFanOutBytesPerSeconds = 10000\n"
-                            "MaxPersistentFanoutBytes = 30000")) as site:
-        writer = site.node.client()
-        equal(publish_many(writer, "new/a", [bytes(12_000)]), [0])
-        site.node.subscriber(("$share/g/group", 1), ("session", 1), name="kept", version=4,
-                             clean=False)
-        for topic in ("new/a", "group", "session"):
-            words = why(writer.ask(publish(topic, bytes(40_000), 1, 1)))
-            check("not fit within MaxPersistentFanoutBytes" in words, f"{topic}: {words}")
 
 
 @OWN

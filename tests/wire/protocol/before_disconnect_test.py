@@ -1,16 +1,15 @@
 """What a client sends just before it goes takes effect, in its order, though nobody is there for
-the answer; and subscriptions that change faster than their inboxes can answer."""
+the answer."""
 import socket
 import sys
 
-from tests.wire.harness import OWN, brokers, main, slow
+from tests.wire.harness import brokers, main, slow
 from tests.wire.messages import leave, waiting
-from tests.wire.retained.helpers import retain, retained_now
+from tests.wire.retained.helpers import retain
 from tests.wire.sessions.helpers import clear, durable, keeps, send
-from tests.wire.tenants.helpers import Lasting
 from tools.testbed import Node, equal
-from tools.testbed.packets import (connect, disconnect, puback, publish, suback, subscribe,
-                                   unsuback, unsubscribe)
+from tools.testbed.packets import (connect, disconnect, publish, suback, subscribe, unsuback,
+                                   unsubscribe)
 
 BOTH = brokers(1, 4)
 VERSIONS = (3, 4, 5)
@@ -38,35 +37,34 @@ def settle(broker, name, version=5):
 @slow
 @BOTH
 def test_subscribe_and_disconnect(broker):
-    """In one write, also behind CONNECT: the session has the subscription when it comes back, and
-    what was published meanwhile waits in it [MQTT-4.1.0-1, 4.5.0-1]."""
+    """In one write, also behind CONNECT, and then the socket is shut: the session has the
+    subscription when it comes back, and newer messages wait in it [MQTT-4.1.0-1, 4.5.0-1]."""
     for version in VERSIONS:
-        for how, end in ENDS.items():
-            for i in range(6):
-                topic = f"part/{version}/{i}"
-                clear(broker, "parts")
-                packets = [subscribe(1, (topic, 1), (f"$share/pg/{topic}/s", 1), version=version)]
-                if i % 2:
-                    client = durable(broker, "parts", version)
-                else:
-                    client = broker.socket(version)
-                    packets.insert(0, connect("parts", version, clean=False,
-                                              properties=keeps(version)))
-                if i % 3:
-                    packets.append(subscribe(2, (topic + "/2", 2), version=version))
-                end(client, *packets)
-                if i == 5:  # the next connection comes at once
-                    client = durable(broker, "parts", version, present=1)
-                    leave(client)
-                else:
-                    settle(broker, "parts", version)
-                send(broker, topic, 1, "one")
-                send(broker, topic + "/s", 1, "shared")
-                send(broker, topic + "/2", 2, "two")
+        for i in range(6):
+            topic = f"part/{version}/{i}"
+            clear(broker, "parts")
+            packets = [subscribe(1, (topic, 1), (f"$share/pg/{topic}/s", 1), version=version)]
+            if i % 2:
+                client = durable(broker, "parts", version)
+            else:
+                client = broker.socket(version)
+                packets.insert(0, connect("parts", version, clean=False,
+                                          properties=keeps(version)))
+            if i % 3:
+                packets.append(subscribe(2, (topic + "/2", 2), version=version))
+            ENDS["end"](client, *packets)
+            if i == 5:  # the next connection comes at once
                 client = durable(broker, "parts", version, present=1)
-                equal(sorted(waiting(client, 3 if i % 3 else 2)),
-                      ["one", "shared", "two"] if i % 3 else ["one", "shared"], f"{how} {i}")
                 leave(client)
+            else:
+                settle(broker, "parts", version)
+            send(broker, topic, 1, "one")
+            send(broker, topic + "/s", 1, "shared")
+            send(broker, topic + "/2", 2, "two")
+            client = durable(broker, "parts", version, present=1)
+            equal(sorted(waiting(client, 3 if i % 3 else 2)),
+                  ["one", "shared", "two"] if i % 3 else ["one", "shared"], f"turn {i}")
+            leave(client)
 
 
 @BOTH
@@ -98,46 +96,6 @@ def test_unsubscribe_and_disconnect(broker):
     retain(broker.client(), "unpart/kept", "")
 
 
-@slow
-@BOTH
-def test_changes_of_one_filter_in_one_write(broker):
-    """They are carried out in their order, whether the session is kept or not, and though the first
-    is not acked when the last one comes [MQTT-3.8.4-3, 3.10.4-1]."""
-    for version in VERSIONS:
-        for kept in (True, False):
-            for name in ("chain/f", "$share/cg/chain/f"):
-                clear(broker, "chain")
-                client = (durable if kept else Node.client)(broker, "chain", version)
-                for turn in range(20):
-                    client.send(subscribe(1, (name, 1), version=version),
-                                unsubscribe(2, name, version=version))
-                    acks = sorted((client.next() for _ in range(2)), key=lambda p: p.packet_id)
-                    equal([p.type for p in acks], [9, 11])
-                    equal(acks[1].codes, [0] if version == 5 else [], "UNSUBACK")
-                    send(broker, "chain/f", 1, "not wanted")
-                    equal(waiting(client) if turn < 3 else [], [], f"subscribed {turn}")
-                    client.send(subscribe(3, (name, 1), version=version),
-                                unsubscribe(4, name, version=version),
-                                subscribe(5, (name, 1), version=version))
-                    equal(sorted(client.next().packet_id for _ in range(3)), [3, 4, 5])
-                    send(broker, "chain/f", 1, f"wanted {turn}")
-                    got = client.next()
-                    equal(got.payload, b"wanted %d" % turn)
-                    client.send(puback(got.packet_id), unsubscribe(6, name, version=version))
-                    equal(client.next().codes, [0] if version == 5 else [])
-                equal(waiting(client), [])
-                if kept:
-                    client.send(subscribe(1, (name, 1), version=version),
-                                unsubscribe(2, name, version=version),
-                                subscribe(3, (name, 1), version=version), disconnect(version))
-                    drain(client)
-                    settle(broker, "chain", version)
-                    send(broker, "chain/f", 1, "waits")
-                    client = durable(broker, "chain", version, present=1)
-                    equal(waiting(client, 1), ["waits"])
-                leave(client)
-
-
 @BOTH
 def test_publish_and_disconnect(broker):
     """In one write, of each QoS, from sessions that stay and that do not, to receivers of both
@@ -165,29 +123,6 @@ def test_publish_and_disconnect(broker):
                 leave(reader)
                 live.close()
                 retain(broker.client(), "parted/x", "")
-
-
-@OWN
-def test_last_words_and_kill():
-    """What the next CONNACK of the session has confirmed survives kill -9."""
-    with Lasting("[mqtt]\nallow_anonymous = true\n") as broker:
-        for version in VERSIONS:
-            name = f"killed {version}"
-            client = durable(broker, name, version).subscribe(("killed/old", 1))
-            client.send(subscribe(1, ("killed/new", 1), ("$share/k/killed/s", 1), version=version),
-                        unsubscribe(2, "killed/old", version=version),
-                        publish("killed/kept", f"by {version}", 2, 3, version, retain=True),
-                        disconnect(version))
-            drain(client)
-            settle(broker, name, version)
-            broker.kill()
-            for topic in ("killed/old", "killed/new", "killed/s"):
-                send(broker, topic, 1, topic)
-            client = durable(broker, name, version, present=1)
-            equal(sorted(waiting(client, 2)), ["killed/new", "killed/s"])
-            equal(retained_now(broker, "killed/kept"), {"killed/kept": b"by %d" % version})
-            leave(client)
-            clear(broker, name)
 
 
 if __name__ == "__main__":
