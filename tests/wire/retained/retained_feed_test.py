@@ -1,5 +1,5 @@
-"""Retained messages on their way to new subscriptions: complete, at the client's pace, nothing
-stale, to nobody's disadvantage."""
+"""Retained messages on their way to new subscriptions: large feeds, their cost, and races between
+threads. The rules are in tests/scripts/retained."""
 import os
 import sys
 import time
@@ -7,28 +7,13 @@ import time
 from tests.wire.harness import OWN, brokers, main, memory, sanitized, slow
 from tests.wire.messages import silent
 from tests.wire.retained.helpers import retain, retain_many, retained_now
-from tests.wire.tenants.helpers import Lasting
 from tools.testbed import Node, check, elapse, equal, read_file, until
-from tools.testbed.packets import (PINGREQ, connect, prop, puback, publish, suback, subscribe,
-                                   unsuback, unsubscribe)
+from tools.testbed.packets import (PINGREQ, connect, prop, puback, publish, subscribe, unsuback,
+                                   unsubscribe)
 
 BOTH = brokers(1, 4)
 VERSIONS = (3, 4, 5)
 MANY = 10_000
-
-
-def take_all(client):
-    """The topics of what comes, finished, until two pings in a row are answered alone."""
-    topics, quiet = set(), 0
-    while quiet < 2:
-        got, quiet = client.ask(PINGREQ), quiet + 1
-        while got.type == 3:
-            equal(got.retain, 1, "retained")
-            client.send(puback(got.packet_id))
-            topics.add(got.topic)
-            got, quiet = client.next(), 0
-        elapse(0.02)
-    return topics
 
 
 def cpu_ticks(broker):
@@ -76,87 +61,6 @@ def test_a_feed_that_waits_costs_nothing():
         for _ in range(97):
             client.send(puback(client.next().packet_id))
         silent(client)
-
-
-@OWN
-def test_live_messages_during_a_feed():
-    """A topic that changes during a feed: the new value once, the old one not behind it."""
-    with Node(2) as broker:
-        publisher = broker.client("p", 5)
-        count = 200
-        retain_many(publisher, "live", count, "old")
-        client = broker.client("c", 5, properties=prop(0x21, 5)).subscribe(("live/#", 1))
-        held = [client.next() for _ in range(5)]
-        for i in range(count):
-            retain(publisher, f"live/{i}", "new" if i % 2 else "")
-        seen = {got.topic: [got.payload] for got in held}
-        client.send(*[puback(got.packet_id) for got in held])
-        live = 0
-        while live < count:
-            got = client.next()
-            if got.retain:  # the feed had its turn before this topic changed
-                check(got.topic not in seen, f"{got.topic}: the old value comes first")
-            live += not got.retain
-            seen.setdefault(got.topic, []).append(got.payload)
-            client.send(puback(got.packet_id))
-        silent(client)
-        for i in range(count):
-            new = b"new" if i % 2 else b""
-            check(seen[f"live/{i}"] in ([new], [b"old", new]), f"live/{i}: {seen[f'live/{i}']}")
-
-
-@OWN
-def test_delivered_live_is_not_fed_again():
-    """A subscription that waits in line for its retained messages gets a new one only live."""
-    with Node(2) as broker:
-        publisher = broker.client("p", 5)
-        retain_many(publisher, "first", 10)
-        retain(publisher, "second", "old")
-        client = broker.client("c", 5, properties=prop(0x21, 2)).subscribe(("first/#", 1))
-        held = [client.next() for _ in range(2)]
-        client.exchange(subscribe(2, ("second", 1)), suback(2, 1))
-        retain(publisher, "second", "new")
-        client.send(*[puback(got.packet_id) for got in held])
-        seen = []
-        while (b"new", 0) not in seen:
-            got = client.next()
-            client.send(puback(got.packet_id))
-            if got.topic == "second":
-                seen.append((got.payload, got.retain))
-        silent(client)
-        check(seen in ([(b"new", 0)], [(b"old", 1), (b"new", 0)]), f"second: {seen}")
-
-
-@slow
-@OWN
-def test_unsubscribe_cancels_a_feed():
-    with Node(1) as broker:
-        publisher = broker.client("p", 5)
-        retain_many(publisher, "cancel", 50)
-        retain(publisher, "other", "x")
-        client = broker.client("c", 5, properties=prop(0x21, 2))
-        client.subscribe(("cancel/#", 1), ("other", 1))
-        held = [client.next() for _ in range(2)]
-        client.exchange(unsubscribe(2, "cancel/#"), unsuback(2, 0))
-        client.send(*[puback(got.packet_id) for got in held])
-        got = client.next()
-        equal((got.topic, got.retain), ("other", 1), "the next in line")
-        client.send(puback(got.packet_id))
-        silent(client)
-
-
-@BOTH
-def test_unsubscribe_behind_subscribe(broker):
-    """In one segment: they take effect one after the other, and nothing follows the UNSUBACK."""
-    publisher = broker.client("p", 5)
-    retain(publisher, "gone", "x")
-    for i in range(20):
-        client = broker.client(f"c{i}", 5)
-        client.send(subscribe(1, ("gone", 0)), unsubscribe(2, "gone"))
-        client.expect(suback(1, 0), publish("gone", "x", retain=True), unsuback(2, 0))
-        silent(client)
-        client.close()
-    retain(publisher, "gone", "")
 
 
 @slow
@@ -271,58 +175,6 @@ def test_a_message_is_live_or_retained(broker):
                     client.exchange(unsubscribe(2, "either"), unsuback(2, 0))
                     client.close()
     retain(publisher, "either", "")
-
-
-@OWN
-def test_a_feed_beside_a_full_queue():
-    """Fed messages take no place in the session's queue, and none is lost to it."""
-    settings = {"mqtt.max_queued_messages": 10, "mqtt.slow_receiver_timeout_ms": 100}
-    with Node(1, settings) as broker:
-        publisher = broker.client("p", 5)
-        for i in range(300):
-            retain(publisher, f"mixed/{i}", "x", 0)
-        client = broker.client("c", 5, properties=prop(0x21, 1)).subscribe(("busy", 1))
-        publisher.send(*[publish("busy", str(i), 1, 1 + i) for i in range(11)])
-        held = client.next()
-        elapse(0.4)  # the client has become slow by now
-        client.exchange(subscribe(2, ("mixed/#", 1)), suback(2, 1))
-        elapse(0.1)
-        client.send(puback(held.packet_id))
-        busy, fed = [held.payload], set()
-        while len(busy) < 11 or len(fed) < 300:
-            got = client.next()
-            if got.qos:
-                client.send(puback(got.packet_id))
-            if got.topic == "busy":
-                busy.append(got.payload)
-            else:
-                fed.add(got.topic)
-        equal(busy, [str(i).encode() for i in range(11)], "queue")
-        silent(client)
-
-
-@slow
-@OWN
-def test_a_feed_that_was_cut_begins_again():
-    """A session that stays is owed its retained messages until it has them: over a connection that
-    breaks, a takeover, and kill -9."""
-    count, stays = 300, prop(0x21, 4) + prop(0x11, 600)
-    with Lasting("[mqtt]\nallow_anonymous = true\n") as broker:
-        publisher = broker.client("p", 5)
-        retain_many(publisher, "cut", count)
-        for cut in ("break", "takeover", "kill"):
-            client = broker.client(cut, 5, clean=False, properties=stays).subscribe(("cut/#", 1))
-            seen = {client.next().topic for _ in range(4)}
-            if cut == "break":
-                client.close()
-            elif cut == "kill":
-                broker.kill()
-            client = broker.client(cut, 5, clean=False, properties=stays)
-            equal(client.connack.present, 1, "session present")
-            until(lambda: seen.update(take_all(client)) or len(seen) == count, f"all after {cut}")
-            client.close()  # it has all: nothing is owed any more
-            client = broker.client(cut, 5, clean=False, properties=stays)
-            equal(take_all(client), set(), f"again after {cut}")
 
 
 @OWN
