@@ -33,12 +33,6 @@ class Site(Cluster):
     def put(self, *payloads):
         equal(set(publish_many(self.nodes[0].client(), "a", payloads)), {0}, "acks")
 
-    def queued(self):
-        return sum(one["queued"] for one in self.ask("clients")["clients"])
-
-    def waiting(self):
-        return sum(one["waiting"] for one in self.ask("queues")["queues"])
-
 
 def disk_bytes(directory):
     total = 0

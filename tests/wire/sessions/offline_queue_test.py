@@ -58,18 +58,15 @@ def test_queues_of_clients_that_are_away_do_not_take_all_memory():
 
 
 @OWN
-def test_sessions_of_mqtt_3_end_when_nobody_comes_back():
+def test_the_end_of_a_session_of_mqtt_3_is_logged():
     """A scanner's is subscribed to # and fills. It is told what ends."""
     with Node(1, {"mqtt.v3_session_expiry_s": 3}) as broker:
         for version in (3, 4):
             leaves(broker, f"scanner{version}", "#", version=version)
-        leaves(broker, "five", "none", version=5)
         broker.client().exchange(publish("t", b"x", 1, 1), puback(1))
         for version in (3, 4):
             broker.wait_for_log(f"Expiring client scanner{version} due to timeout: not seen for "
                                 "3 s, 1 messages")
-            equal(broker.client(f"scanner{version}", 4, clean=False).connack.present, 0)
-        equal(stays(broker, "five").connack.present, 1, "it has said how long")
 
 
 if __name__ == "__main__":

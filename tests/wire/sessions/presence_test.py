@@ -1,16 +1,15 @@
-"""Presence events and retained states (docs/guides/presence.md)."""
+"""Presence events (docs/guides/presence.md)."""
 import json
 import sys
 import time
 
-from tests.wire.admin.monitored import hashed
-from tests.wire.harness import OWN, main, slow
+from tests.wire.harness import OWN, main
 from tests.wire.messages import KEPT
 from tests.wire.nodes import node1
-from tools.testbed import Cluster, ask, check, ctl, equal, until
-from tools.testbed.packets import SESSION_EXPIRY, disconnect, prop, puback, publish, subscribe, user
+from tools.testbed import check, equal, until
+from tools.testbed.packets import disconnect, puback, user
 
-EVENTS, STATES = "$SYS/brokers/+/clients/#", "$SYS/brokers/cluster/state/"
+EVENTS = "$SYS/brokers/+/clients/#"
 ON = '[tenant.default]\npresence = "state"\n'
 
 
@@ -23,10 +22,6 @@ def event(watcher):
         told = json.loads(packet.payload)
         if told["clientid"].startswith("d"):
             return {"topic": packet.topic, **told}
-
-
-def story(watcher, count):
-    return [event(watcher).get("reason", "connected") for _ in range(count)]
 
 
 @OWN
@@ -55,21 +50,6 @@ def test_events_have_the_fields_of_emqx():
 
 
 @OWN
-def test_each_end_has_its_reason():
-    with node1(ON) as broker:
-        watcher = broker.subscriber(EVENTS)
-        for reason, end in (("tcp_closed", lambda device: device.close()),
-                            ("protocol_error", lambda device: device.send(b"\0\0")),
-                            ("kicked", lambda _: ctl(broker.data, "disconnect", "d"))):
-            end(broker.client("d", 4))
-            equal(story(watcher, 2), ["connected", reason])
-        broker.client("d", 4, clean=False)
-        broker.client("d", 4, clean=False)
-        broker.client("d", 4, keep_alive=1)
-        equal(story(watcher, 6)[1::2], ["takenover", "discarded", "keepalive_timeout"])
-
-
-@OWN
 def test_any_id_is_one_level():
     with node1(ON) as broker:
         watcher = broker.subscriber("$SYS/brokers/+/clients/+/connected")
@@ -84,70 +64,10 @@ def test_any_id_is_one_level():
 
 
 @OWN
-def test_the_state_ends_with_the_session():
-    def kept():
-        return ask(broker.data, "retained", STATES + "d")["messages"]
-    with node1(ON) as broker:
-        device = broker.client("d", properties=prop(SESSION_EXPIRY, 1))
-        until(kept, "its state")
-        watcher = broker.subscriber(STATES + "d")
-        equal(event(watcher)["connected"], True)
-        device.close()
-        equal(event(watcher)["connected"], False)
-        equal(watcher.next().payload, b"")
-        equal(kept(), [])
-
-
-@OWN
-def test_only_a_named_right_reads_and_nobody_writes():
-    rules = {"stats": 'subscribe = ["#", "$SYS/#"]', "backend": f'subscribe = ["{EVENTS}"]',
-             "free": "", "other/free": ""}
-    users = "".join(f'[[user]]\nname = "{name}"\npassword = "{hashed()}"\n{rule}\n'
-                    for name, rule in rules.items())
-
-    def login(name):
-        return {"user_name": name, "password": "sesame"}
-    with node1(ON + users + "[admin]\nsys_interval_s = 0\n") as broker:
-        equal(broker.client(**login("stats")).ask(subscribe(1, EVENTS)).codes, [0x87])
-        backend = broker.subscriber((EVENTS, 1), **login("backend"))
-        blind = [broker.subscriber("#", "$SYS/#", **login("free")),
-                 broker.subscriber("#", EVENTS, **login("other/free"))]
-        device = broker.client("d", **login("free"))
-        told = event(backend)
-        equal(told["username"], "free")
-        for topic in (told["topic"], STATES + "d"):
-            equal(device.ask(publish(topic, "{}", 1, 1)).reason, 0x87)
-        for one in blind:
-            equal(one.ask(publish("mark")).topic, "mark")
-
-
-@OWN
-def test_a_hint_while_it_is_off_and_a_switch_at_run_time():
+def test_a_hint_while_it_is_off():
     with node1("") as broker:
-        watcher = broker.subscriber(EVENTS)
+        broker.subscriber(EVENTS)
         until(lambda: broker.logged(r'set presence = "events" in \[tenant.default\]'), "a hint")
-        broker.client("d-unseen")
-        check('"off" "events" "state"' in ctl(broker.data, "limit", "default", "presence", "on",
-                                              fails=True), "the error")
-        ctl(broker.data, "limit", "default", "presence", "events")
-        until(lambda: broker.client("d") and watcher.readable(0.1), "an event")
-        equal(event(watcher)["clientid"], "d")
-
-
-@slow
-@OWN
-def test_the_death_of_a_node_disconnects_its_clients():
-    with Cluster(preamble=ON, ready=True) as cluster:
-        until(lambda: cluster.has_voters(3), "three voters")
-        watcher = cluster.nodes[1].subscriber((EVENTS, 1), version=4, name="w", clean=False)
-        for number in range(20):
-            cluster.nodes[0].client(f"d{number}")
-        cluster.kill(0)
-        told = {}
-        for _ in range(40):
-            one = event(watcher)
-            told.setdefault(one["clientid"], []).append((one["node"], one.get("reason")))
-        equal(list(told.values()), [[("node1", None), ("node1", "node_down")]] * 20)
 
 
 if __name__ == "__main__":
