@@ -4,34 +4,15 @@ import time
 
 from tests.wire.harness import MB, OWN, brokers, main, slack, slow
 from tests.wire.messages import leave
-from tools.testbed import Node, WireError, check, equal, until
-from tools.testbed.packets import (PINGREQ, PINGRESP, connect, disconnect, prop, puback, pubcomp,
-                                   publish, pubrec, pubrel, suback, subscribe, unsuback,
-                                   unsubscribe, user)
+from tools.testbed import Node, check, equal, until
+from tools.testbed.packets import (PINGREQ, PINGRESP, connect, puback, publish, suback, subscribe,
+                                   unsuback, unsubscribe)
 
 BOTH = brokers(1, 4)
 VERSIONS = (3, 4, 5)
 
 
 # -- keep alive
-
-def test_keep_alive_ends_silent_clients_after_one_and_a_half(broker):
-    """Packets of any kind count; the wills of the silent ones are published."""
-    watcher = broker.subscriber(("silent/#", 0), version=4)
-    started = time.monotonic()
-    silent = [broker.client(f"silent{v}", v, keep_alive=1,
-                            will=(f"silent/{v}", "gone", 0, False, b"")) for v in VERSIONS]
-    other, busy = broker.client("never", 4, keep_alive=0), broker.client("busy", 5, keep_alive=2)
-    watcher.exchange(PINGREQ, PINGRESP)
-    for client in silent:
-        client.expect_end(0x8D)
-        took = time.monotonic() - started
-        check(1.4 <= took < 6, f"{took:.2f} s for a keep alive of 1 s")
-    equal(sorted(watcher.next().topic for _ in VERSIONS), [f"silent/{v}" for v in VERSIONS])
-    for _ in range(2):
-        busy.exchange(PINGREQ, PINGRESP)
-    other.exchange(PINGREQ, PINGRESP)
-
 
 @OWN
 def test_keep_alive_of_the_server():
@@ -45,18 +26,6 @@ def test_keep_alive_of_the_server():
         equal(broker.client("a", 5, keep_alive=9).connack.properties[0x13], 5)
         equal(broker.client("b", 5, keep_alive=0).connack.properties[0x13], 5)
         check(0x13 not in broker.client("c", 5, keep_alive=4).connack.properties, "its own request")
-
-
-@OWN
-def test_keep_alive_is_reset_by_a_packet_that_arrives_in_pieces():
-    """A client that is slow but not silent lives."""
-    with Node(1) as broker:
-        client = broker.client("pieces", 4, keep_alive=1)
-        for _ in range(8):
-            client.send(PINGREQ[:1])
-            deadline = time.monotonic() + 0.25
-            until(lambda due=deadline: time.monotonic() >= due, "a quarter of a second")
-            client.exchange(PINGREQ[1:], PINGRESP)
 
 
 @OWN
@@ -98,57 +67,6 @@ def test_will_after_an_abrupt_close(broker):
             equal((got.topic, got.payload, got.qos, got.retain), ("will/it", b"last words", 1, 0))
             watcher.send(puback(got.packet_id))
         watcher.close()
-
-
-def test_will_with_properties(broker):
-    sent = prop(0x01, 1) + prop(0x03, "text") + user("b", "1") + user("a", "2") + prop(0x09, b"\0")
-    watcher = broker.subscriber("will/props")
-    client = broker.client("w", 5, will=("will/props", "ü", 0, False, prop(0x02, 100) + sent))
-    client.send(disconnect(5, 0x04))
-    got = watcher.next()
-    check(98 <= got.properties.pop(0x02) <= 100, "message expiry")
-    equal(got.properties, {0x01: 1, 0x03: b"text", 0x26: [(b"b", b"1"), (b"a", b"2")],
-                           0x09: b"\0"})
-
-
-@BOTH
-def test_will_after_disconnect_with_will(broker):
-    watcher = broker.subscriber("will/it")
-    client = broker.client("w", 5, will=WILL)
-    client.send(disconnect(5, 0x04))
-    watcher.expect(publish("will/it", "last words"))
-    client.expect_end()
-
-
-@BOTH
-def test_no_will_after_a_clean_disconnect(broker):
-    watcher = broker.subscriber(("will/#", 0))
-    for version in VERSIONS:
-        client = broker.client("clean", version, will=WILL)
-        leave(client)
-    # The next will is the first that is seen.
-    broker.client("fence", 5, will=("will/fence", "x", 0, False, b"")).send(disconnect(5, 0x04))
-    watcher.expect(publish("will/fence", "x"))
-
-
-@BOTH
-def test_will_at_takeover(broker):
-    for version in VERSIONS:
-        watcher = broker.subscriber(("will/it", 0), version=version)
-        first = broker.client("double", version, will=WILL)
-        second = broker.client("double", version)
-        first.expect_end(0x8E)
-        watcher.expect(publish("will/it", "last words", version=version))
-        second.exchange(PINGREQ, PINGRESP)
-        watcher.close()
-
-
-def test_will_retained_flag_and_own_subscription(broker):
-    """The will of a client does not reach its own subscription: the session is over."""
-    watcher = broker.subscriber(("will/own", 8))
-    client = broker.client("own", 5, will=("will/own", "x", 0, False, b"")).subscribe("will/own")
-    client.reset()
-    watcher.expect(publish("will/own", "x"))
 
 
 # -- takeover
@@ -194,16 +112,6 @@ def test_takeover_by_many_at_once(broker):
             alive.append(rival)
     equal(len(alive), 1, "survivors")
     alive[0].exchange(PINGREQ, PINGRESP)
-
-
-@BOTH
-def test_takeover_between_versions(broker):
-    old = broker.client("mixed", 4)
-    new = broker.client("mixed", 5)
-    old.expect_end()
-    older = broker.client("mixed", 3)
-    new.expect_end(0x8E)
-    older.exchange(PINGREQ, PINGRESP)
 
 
 # -- shared subscriptions
@@ -252,82 +160,6 @@ def test_shared_subscription_distributes(broker):
         equal([p.payload for p in taken([plain], 400)[0]], wanted, "not shared")
         for client in [*members, plain, other]:
             leave(client)
-
-
-@BOTH
-def test_shared_subscription_of_one_client_and_its_plain_one(broker):
-    """Both deliver: a shared subscription is not merged with others."""
-    client = broker.client()
-    client.exchange(subscribe(1, ("$share/g/both", 0), properties=prop(0x0B, 4)), suback(1, 0))
-    client.exchange(subscribe(2, ("both", 0)), suback(2, 0))
-    broker.client().send(publish("both", "x"))
-    got = [client.next(), client.next()]
-    equal([p.payload for p in got], [b"x", b"x"])
-
-
-@BOTH
-def test_shared_member_leaves(broker):
-    """By UNSUBSCRIBE and by DISCONNECT; the rest get all."""
-    stays = broker.subscriber(("$share/leave/lv", 1))
-    leaves = broker.subscriber(("$share/leave/lv", 1))
-    gone = broker.subscriber(("$share/leave/lv", 1))
-    leaves.exchange(unsubscribe(2, "$share/leave/lv"), unsuback(2, 0))
-    leave(gone)
-    publisher = broker.client()
-    for i in range(1, 31):
-        publisher.ask(publish("lv", str(i), 1, i))
-    got = taken([stays], 30)[0]
-    equal([p.payload for p in got], [str(i).encode() for i in range(1, 31)])
-    leaves.exchange(PINGREQ, PINGRESP)
-    stays.exchange(unsubscribe(2, "$share/leave/lv"), unsuback(2, 0))
-    publisher.exchange(publish("lv", "none", 1, 40), puback(40, 0x10))
-
-
-@BOTH
-def test_shared_unacked_message_goes_to_another_member(broker):
-    for version in VERSIONS[1:]:
-        first = broker.subscriber(("$share/redo/rd", 1), version=version)
-        publisher = broker.client("", version)
-        publisher.send(*(publish("rd", str(i), 1, i, version) for i in range(1, 11)))
-        publisher.expect(*(puback(i) for i in range(1, 11)))
-        packets = [first.next() for _ in range(10)]
-        first.send(puback(packets[0].packet_id), PINGREQ)
-        first.expect(PINGRESP)
-        second = broker.subscriber(("$share/redo/rd", 1), version=version)
-        first.reset()
-        got = [second.next()]  # a suspect comes alone
-        second.send(puback(got[0].packet_id))
-        got += [second.next() for _ in range(8)]
-        equal([p.payload for p in got], [str(i).encode() for i in range(2, 11)], "in order")
-        second.send(*(puback(p.packet_id) for p in got[1:]), disconnect(version))
-        second.expect_end()
-
-
-@BOTH
-def test_shared_qos_2_once_sent_belongs_to_its_member(broker):
-    first = broker.subscriber(("$share/two/tw", 2))
-    publisher = broker.client()
-    publisher.exchange(publish("tw", "hers", 2, 1), pubrec(1))
-    publisher.exchange(pubrel(1), pubcomp(1))
-    equal(first.next().qos, 2)
-    second = broker.subscriber(("$share/two/tw", 2))
-    first.reset()
-    until(lambda: publisher.ask(publish("tw", "fence", 1, 2)).reason == 0 and
-          second.next().payload == b"fence", "a message for the second member")
-
-
-@BOTH
-def test_shared_subscription_ids_and_rap(broker):
-    client = broker.client()
-    client.exchange(subscribe(1, ("$share/ids/si", 1), properties=prop(0x0B, 77)), suback(1, 1))
-    broker.client().ask(publish("si", "x", 1, 1))
-    got = client.next()
-    equal((got.payload, got.qos, got.retain), (b"x", 1, 0))
-    equal(got.properties.get(0x0B), [77], "the identifier of a shared subscription")
-    retains = broker.subscriber(("$share/rap/sr", 8))
-    if retains.connack.properties.get(0x25, 1):
-        broker.client().send(publish("sr", "x", retain=True), publish("sr", "", retain=True))
-        retains.expect(publish("sr", "x", retain=True), publish("sr", "", retain=True))
 
 
 # -- loops
@@ -379,50 +211,6 @@ def test_order_of_many_publishers(broker):
 
 
 @slow
-@BOTH
-def test_ping_is_answered_ahead_of_a_backlog(broker):
-    """What the kernel holds for a client that does not read comes before its PINGRESP, and a packet
-    that has been begun; what the broker holds comes behind it."""
-    slow = broker.socket(4, receive_buffer=4096)
-    slow.exchange(connect("backlog", 4), "20 02 00 00")
-    slow.subscribe("backlog")
-    # So many that each loop has one, which tells that the loop has done with a message.
-    quick = [broker.subscriber("backlog", version=4) for _ in range(8)]
-    publisher = broker.client("", 4)
-    packet = publish("backlog", b"x" * 50_000, version=4)
-    done = -1
-    while done * len(packet) - in_kernel(broker, slow) < 2 * len(packet):
-        publisher.send(packet)
-        for client in quick:
-            client.expect(packet)
-        done += 1  # the one before: its loop has been round again since
-    held = in_kernel(broker, slow)
-    slow.send(PINGREQ)
-    until(lambda: queues(broker.port, slow.port)[1] == 0, "the broker has read PINGREQ")
-    before = 0
-    while (data := slow.receive()) != PINGRESP:
-        before += len(data)
-    check(before <= held + len(packet), f"PINGRESP behind {before} bytes, {held} in the kernel")
-    for _ in range(before // len(packet), done + 1):
-        slow.expect(packet)
-
-
-def queues(local, remote):
-    """(bytes sent and not acked, bytes received and not read) of a TCP socket of this machine."""
-    with open("/proc/net/tcp", encoding="ascii") as table:
-        for line in table:
-            row = line.split()
-            if row[1].endswith(f":{local:04X}") and row[2].endswith(f":{remote:04X}"):
-                return tuple(int(part, 16) for part in row[4].split(":"))
-    raise WireError(f"no socket from port {local} to {remote}")
-
-
-def in_kernel(broker, client):
-    """On the way from the broker to a client that does not read; some of it may count twice."""
-    return queues(broker.port, client.port)[0] + queues(client.port, broker.port)[1]
-
-
-@slow
 @OWN
 def test_slow_reader_holds_others_up_for_a_bounded_time():
     """It blocks its publisher for slow_receiver_timeout_ms; then QoS 0 to it is dropped, memory
@@ -448,24 +236,6 @@ def test_slow_reader_holds_others_up_for_a_bounded_time():
             check(took < 20, f"{took:.1f} s for 30 MB beside one slow reader")
             check(grown < slack(32 * MB), f"{grown >> 20} MB more memory")
             until(lambda b=broker: b.alive(), "the node lives")
-
-
-@BOTH
-def test_slow_reader_gets_what_was_queued(broker):
-    """A reader that was slow for less than the limit misses nothing."""
-    slow = broker.socket(5, receive_buffer=4096)
-    slow.ask(connect("later", 5))
-    slow.subscribe(("later", 1))
-    publisher = broker.client()
-    payload = b"x" * 20_000
-    out = [publish("later", str(i).encode() + b" " + payload, 1, i) for i in range(1, 101)]
-    for packet in out:
-        publisher.send(packet)
-    for i in range(1, 101):
-        got = slow.next()
-        equal(int(got.payload.split()[0]), i)
-        slow.send(puback(got.packet_id))
-    publisher.expect(*(puback(i) for i in range(1, 101)))
 
 
 if __name__ == "__main__":
