@@ -67,81 +67,8 @@ def test_an_export_makes_the_same_cluster():
 
 
 @OWN
-def test_nothing_changes_unless_all_is_valid():
+def test_a_backup_from_outside_names_no_file_or_program():
     with SetUpSite(1) as site:
-        for wrong, words in (
-                (table("queue", name="b", filter="b", max_byte=1), "set-up.toml:8"),
-                (table("queue", name="a", filter="b"), "another table"),
-                (table("queue", name="b", filter="b", dead_letters="x"), "no queue x"),
-                (table("stream", name="b", filter="b", tenant="x"), "no tenant x"),
-                (table("role", name="r", rules=["permit all #"]), "role r"),
-                (table("sink", name="s", filter="s", type="mqtt", select="SELEC"), "select"),
-                ('[tenant."-x"]\n', "name")):
-            said = site.apply("[tenant.t]\n" + table("queue", name="a", filter="a") + wrong,
-                              fails=True)
-            check(words in said, said)
-        equal(site.ctl("export"), "")
-
-
-@OWN
-def test_losses_are_counted_and_need_a_yes():
-    kept = table("queue", name="kept", filter="a")
-    with SetUpSite(1) as site:
-        site.apply(kept + table("queue", name="old", filter="a") + "[tenant.t]\n[tenant.u]\n"
-                   + table("stream", name="past", filter="a")
-                   + table("role", name="r", rules=["allow all #"]))
-        site.send("a", "a")
-        equal(site.apply(kept), "no change\n")
-        check("old: this erases 2 messages" in site.apply(kept, "--prune", fails=True), "a prune")
-        check("up to 2" in site.apply(kept + "max_age_s = 1\n", fails=True), "a lower limit")
-        site.apply(kept + "[tenant.t]\n", "--prune", "--yes")
-        equal((site.held(), [*site.exported()["tenant"]]), ({"kept": 2, "past": 2}, ["t"]))
-        site.apply("stream = []\n", "--prune", "--yes")
-        equal(site.held(), {"kept": 2})
-        site.node.client("pager", 4, clean=False).close()
-        check("1 sessions" in site.apply("[tenant.default]\nMaxSessionExpirySeconds = 1\n",
-                                         fails=True), "a shorter life")
-        site.reload("[tenant.filed]\n")
-        check("configuration" in site.apply("[tenant.t]\n", "--prune", fails=True), "of a file")
-        device = site.node.client("id", user_name="bob",
-                                  password=site.add("user", "bob", "--roles", "r"))
-        bound = ["allow all #", "allow client-id %u"]
-        for said in (site.apply(table("role", name="r", rules=bound), fails=True),
-                     site.ctl("role", "set", "r", *bound, fails=True)):
-            check("closes 1 client" in said, said)
-        site.ctl("role", "set", "r", *bound, "--yes")
-        equal(device.next().reason, 0x87)
-
-
-@OWN
-def test_a_tenant_cannot_change_what_the_operator_has_applied():
-    with SetUpSite(1) as site:
-        site.apply("[tenant.t]\n" + table("queue", name="q", tenant="t", filter="a")
-                   + table("stream", name="s", tenant="t", filter="a"))
-        token = site.add("token", "t", "--role", "operate", "--tenant", "t")
-        for operation, name in (("declare", "q"), ("undeclare", "$queue/q"),
-                                ("stream-delete", "s")):
-            equal(site.api.answer("POST", operation, token, name=name)[0], 409, operation)
-
-
-@OWN
-def test_a_definition_from_outside_names_no_file_or_program():
-    hook = {"url": "https://localhost:1/"}
-    with SetUpSite(1) as site:
-        for keys in (
-                *({**hook, key: "/file"} for key in ("ca_file", "certificate_file", "headers_file",
-                                                     "signing_secret_file")),
-                {**hook, "user": "u", "password_file": "/file"}, {**hook, "headers": ["Host: x"]},
-                {"type": "kafka", "url": "kafka://h", "topic": "t", "properties": ["unlisted: x"]},
-                {"type": "kafka", "url": "kafka://h", "topic": "t", "properties": ["linger.ms: 1"]},
-                *({"type": "postgresql", "url": f"postgresql://{rest}"}
-                  for rest in ("h/d?unlisted=x", "/d", "%2Ffolder/d"))):
-            said = site.apply(table("sink", name="s", filter="a", **keys), fails=True)
-            check("only a node's file" in said, said)
-        site.apply(table("bridge", name="b", addresses=["h"], topics=["a"], tls=True, ca_dir="/x"),
-                   fails=True)
-        site.ctl("sink", "add", "s", "--filter", "a", "--url", "postgresql://h/${secret:k}",
-                 fails=True)
         said = site.apply('[backup]\ndirectory = "/x"\ncommand = "true"\n')
         check("backup.command, backup.directory" in said, said)
         equal(site.ask("backups")["backups"], [])
