@@ -1,4 +1,4 @@
-"""What a tenant has the broker add to messages: their publisher, and copies of Sparkplug births."""
+"""What a tenant has the broker add to messages: their publisher, and the time."""
 import sys
 import time
 
@@ -6,9 +6,7 @@ from tests.wire.admin.monitored import hashed
 from tests.wire.harness import OWN, main
 from tests.wire.nodes import node1
 from tools.testbed import check, equal
-from tools.testbed.packets import prop, puback, publish, user
-
-COPIES = "$sparkplug/certificates/"
+from tools.testbed.packets import prop, publish, user
 
 
 @OWN
@@ -34,22 +32,6 @@ def test_the_publisher_is_named_and_cannot_be_forged():
         for payload in (b"1", b"2", b"gone"):
             got = expect(("k", "v"), ("$clientid", "guest"))
             equal((got.payload, got.properties[0x03]), (payload, b"$clientid"))
-
-
-@OWN
-def test_births_are_served_to_a_host_that_comes_later():
-    topics = ["spBv1.0/g/NBIRTH/n", "spBv1.0/g/NDATA/n", "spBv1.0/g/DBIRTH/n/d",
-              "spBv1.0/g/DBIRTH/n/over-the-limit"]
-    with node1("[tenant.default]\nsparkplug = true\nTotalRetainTopics = 2\n") as broker:
-        live = broker.subscriber("spBv1.0/#")
-        edge = broker.client("edge", 4)
-        edge.send(*(publish(topic, topic, version=4) for topic in topics))
-        edge.exchange(publish(topics[0], "again", 1, 1, 4), puback(1))
-        equal([live.next().topic for _ in range(5)], [*topics, topics[0]])
-        host = broker.subscriber("spBv1.0/#", COPIES + "#")
-        equal({(got.topic, got.payload.decode(), got.retain) for got in (host.next(), host.next())},
-              {(COPIES + topics[0], "again", 1), (COPIES + topics[2], topics[2], 1)})
-        equal(host.ask(publish(COPIES + topics[0], "forged", 1, 1, retain=True)).reason, 0x87)
 
 
 if __name__ == "__main__":

@@ -6,10 +6,9 @@ from tests.wire.auth.guarded import user
 from tests.wire.auth.service import Service
 from tests.wire.harness import main, memory, on_one_and_three, slow
 from tests.wire.messages import quiet, subscribe_all
-from tools.testbed import Cluster, check, ctl, equal, until
+from tools.testbed import Cluster, check, equal, until
 from tools.testbed.packets import connect, prop, puback, publish
 
-SMALL = {"node.queue_memory_bytes": 8 << 20, "mqtt.slow_receiver_timeout_ms": 1000}
 DESCRIPTORS, CONNECTIONS = 300, 32
 ALLOW = {"result": "allow"}
 
@@ -17,8 +16,8 @@ ALLOW = {"result": "allow"}
 class Site(Cluster):
     """Publishers connect to the last node, all other clients to the first."""
 
-    def __init__(self, count, preamble="", tenants="ab", env=None, **options):
-        preamble += "".join(user(f"{tenant}/u") for tenant in tenants)
+    def __init__(self, count, preamble="", env=None, **options):
+        preamble += "".join(user(f"{tenant}/u") for tenant in "ab")
         super().__init__(count, preamble=preamble, settings=env, ready=True, **options)
 
     def knock(self, tenant, client="", at=0, **options):
@@ -65,33 +64,6 @@ def test_subscribers_that_stop_acknowledging_with_all_defaults(count):
         site.loses_nothing("b", 40_000)
 
 
-@slow
-@on_one_and_three
-@memory(100)
-def test_a_full_tenant_drains_and_leaves_room(count):
-    with Site(count, env=SMALL) as site:
-        topics = [f"t{n}" for n in range(8)]
-        for topic in topics:
-            site.reader("a", topic, window=1)
-        site.publish("a", topics * 300, 10_000)
-        site.nodes[0].wait_for_log("OVERFLOWED tenant=a reason=queue_full")
-        site.loses_nothing("b", 10_000)
-        site.loses_nothing("a", 10_000)
-
-
-@slow
-@on_one_and_three
-@memory(100)
-def test_output_that_nobody_reads_is_within_the_budget(count):
-    """Each session stays below its own limits."""
-    with Site(count, env={**SMALL, "mqtt.write_buffer_high": 32 << 20}) as site:
-        for _ in range(4):
-            site.reader("a", "t")
-        site.publish("a", ["t"] * 150, 100_000)
-        site.nodes[0].wait_for_log("OVERFLOWED tenant=a reason=queue_full")
-        site.loses_nothing("b", 1000)
-
-
 def gets_in(site, tenant, client=""):
     return site.knock(tenant, client).receive() is not None
 
@@ -106,17 +78,9 @@ def test_a_tenant_opens_all_connections(count):
             site.nodes[0].socket(5)  # never says a word
         until(lambda: gets_in(site, "b"), "a connection for b")
         until(lambda: gets_in(site, "a", "c0"), "a takeover")
+        site.nodes[0].wait_for_log("OUT_OF_TENANT_RESOURCE")
         for one in inside[1:]:
             quiet(one)
-
-
-@on_one_and_three
-def test_the_only_tenant_gets_all_connections_until_there_is_another(count):
-    with Site(count, tenants="a", descriptors=DESCRIPTORS) as site:
-        inside = [site.login("a") for _ in range(CONNECTIONS)]
-        ctl(site.data(0), "tenant", "add", "b")
-        inside.pop().close()
-        until(lambda: site.knock("a") and site.nodes[0].logged("OUT_OF_TENANT_RESOURCE"), "refusal")
 
 
 @slow

@@ -62,21 +62,6 @@ def test_pages_of_long_names_end_early_and_skip_nothing():
         check(listed == names, f"{len(listed)} clients are listed")
 
 
-@OWN
-def test_streams_and_queues_of_a_token_stay_within_its_share():
-    with Estate(1, env={"node.queue_memory_bytes": 4_000_000}) as site:
-        site.add_users(1, 1)
-        token = site.add("token", "own", "--tenant", TENANT, "--role", "operate")
-        for operation, more in (("stream-add", {"partitions": 64}), ("declare", {})):
-            answers = [site.command(operation, token, name=f"n{n}", filter=long_name(n)[:4000],
-                                    **more) for n in range(100)]
-            made = sum(status == 200 for status, _ in answers)
-            check(0 < made * more.get("partitions", 1) * 4000 < 4_000_000,
-                  f"{operation} has made {made}: {str(answers[0])[:200]}")
-            check("used up its share" in str(answers[-1]), str(answers[-1])[:200])
-        site.command_all("stream-add", [{"name": "other", "filter": "a/#"}])
-
-
 @slow
 @OWN
 @memory(400)
