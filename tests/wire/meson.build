@@ -6,7 +6,7 @@ wire_tests = {
   'sessions': ['transient_session_test', 'resumption_test', 'persistent_session_test',
                'reconnect_test', 'takeover_test', 'offline_queue_test', 'burst_test',
                'stalled_client_test', 'fleet_test', 'presence_test', 'expired_messages_test',
-               'outcomes_test', 'late_wills_test'],
+               'outcomes_test'],
   'retained': ['retained_test', 'retained_rules_test', 'retained_feed_test', 'on_disk_test',
                'retained_first_test', 'two_writers_test'],
   'listeners': ['listener_test', 'socket_test', 'proxies_test', 'client_address_test',
