@@ -191,7 +191,7 @@ def test_reload_names_what_needs_a_restart():
                      f"max_inflight = 77\n[[user]]\nname = 'a'\npassword = '{hashed()}'\n")
         broker.process.send_signal(signal.SIGHUP)
         broker.wait_for_log("too: there are 1 users")  # the last line of a reload
-        equal([line.split(" ", 2)[2] for line in broker.logged("restart")],
+        equal([line.split(" ", 2)[2] for line in broker.logged("reload: .*restart")],
               ["reload: needs a restart: [admin] sys_interval_s = 7 (now 5)\n"])
         check(not broker.logged(re.escape(hashed())), "a secret")
 
