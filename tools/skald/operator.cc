@@ -293,6 +293,16 @@ void add_words(Command& command, admin::ListClients&) {
   command.line.get_option("--after-tenant")->needs("--after");
 }
 
+/// A sorted list is one page, so `--after` does not lead to the rest.
+int perform(const Command&, admin::ListClients& list, const Invocation& call) {
+  if (list.sort.empty() || call.json) return call.show(list);
+  auto found = admin::expect<admin::Clients>(call.ask(list));
+  if (!found) return call.fail(found.error().message);
+  const std::string hint =
+      std::exchange(found->more, false) ? "There are more: see --limit.\n" : "";
+  return print(admin::ListClients::view(*found, call.status) + hint);
+}
+
 void add_words(Command& command, admin::ListQueues&) {
   command.line.add_flag("--rates", command.rates, "measure for one second, and show rates");
 }
