@@ -13,3 +13,5 @@ foreach folder : ['access', 'api', 'cluster', 'devices', 'operators', 'problems'
   test('more scripts-' + folder, script_runner, args: [place, '--seed', '2', '--seeds', '2'],
     suite: ['scripts', 'slow'], timeout: 240)
 endforeach
+test('mistakes in scripts', python, env: python_env, suite: 'scripts',
+  args: [files('runner/mistakes_test.py'), script_runner])

@@ -83,8 +83,9 @@ Lines Case::run(const Step& step) {
 }
 
 Lines Case::finish() {
-  if (is_settled_) return {};
-  settle();
+  if (!is_settled_) settle();
+  if (not_yet_due_ > 0) throw ScriptError("the case ends before a command behind `later` is due");
+  if (!late_error_.empty()) throw ScriptError("behind `later`: " + late_error_);
   return compacted(received());
 }
 
@@ -155,7 +156,9 @@ void Case::later(Words words) {
   if (!Client::knows(name) && name != "connect" && name != "kill" && name != "cut" &&
       name != "heal")
     throw ScriptError("`later` takes the commands of clients, kill, cut and heal");
+  ++not_yet_due_;
   nodes_.scheduler().after(delay, [this, command] {
+    --not_yet_due_;
     try {
       execute(command, {}, false);
     } catch (const ScriptError& error) {

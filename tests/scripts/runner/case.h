@@ -35,8 +35,9 @@ class Case {
   std::list<Client> clients_;
   std::map<std::string, Client*> newest_;  // by name
   Variables variables_;
-  std::string node_name_;   // of `on NODE`
-  std::string late_error_;  // of a command behind `later`
+  std::string node_name_;        // of `on NODE`
+  std::string late_error_;       // of a command behind `later`
+  std::size_t not_yet_due_ = 0;  // commands behind `later`
   bool is_settled_ = true;
 };
 

@@ -25,6 +25,18 @@ codec::ReasonCode take_reason(Words& words) {
   return static_cast<codec::ReasonCode>(words.number<std::uint8_t>("--reason").value_or(0));
 }
 
+/// The codec would leave these out without a word.
+void refuse_options_of_mqtt_5(const Words& words, codec::Version version) {
+  for (const std::string option :
+       {"--will-delay", "--will-expiry", "--receive-maximum", "--maximum-packet-size",
+        "--topic-aliases", "--property", "--alias", "--content-type", "--response-topic",
+        "--correlation", "--utf8", "--subscription", "--no-local", "--retain-as-published",
+        "--retain-handling", "--reason", "--expiry"}) {
+    if (version != codec::Version::v5 && words.has(option))
+      throw ScriptError(option + " needs MQTT 5");
+  }
+}
+
 }  // namespace
 
 Client::Client(std::string name, sim::MqttNode& node, std::uint16_t loop, Words& words)
@@ -68,6 +80,7 @@ codec::Connect Client::connect_of(Words& words) {
   codec::Connect packet =
       session::testing::connect_of(version_, words.option("--id").value_or(name_));
   packet.session_expiry_s = words.number<std::uint32_t>("--expiry").value_or(0);
+  refuse_options_of_mqtt_5(words, version_);
   const bool resumes = words.flag("--resume") || packet.session_expiry_s != 0;
   packet.clean_start = words.flag("--clean") || !resumes;
   packet.bridge = words.flag("--bridge");
@@ -104,6 +117,9 @@ bool Client::knows(std::string_view command) {
 }
 
 void Client::run(const std::string& command, Words& words) {
+  if (is_dropped_) throw ScriptError(name_ + " has dropped its connection; `connect` it again");
+  refuse_options_of_mqtt_5(words, version_);
+  is_dropped_ = command == "drop";
   if (command == "publish") publish(words);
   if (command == "subscribe") subscribe(words);
   if (command == "unsubscribe") unsubscribe(words);

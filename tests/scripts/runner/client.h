@@ -68,6 +68,7 @@ class Client final : private sim::MqttClientEnd {
   std::uint16_t last_id_ = 0;
   std::deque<std::uint16_t> unanswered_;  // the packet ids of messages, with `--manual`
   Lines lines_;
+  bool is_dropped_ = false;
   bool is_active_ = false;
 };
 

@@ -70,6 +70,17 @@ void print_lines(const char* title, const Lines& lines) {
   if (lines.size() > kShownMax) std::printf("    and %zu more lines\n", lines.size() - kShownMax);
 }
 
+/// Keeps --rewrite from deleting a command or a comment that is indented by mistake.
+void check_indentation(const Lines& old_output, const Lines& output) {
+  for (const std::string& line : old_output) {
+    const std::string word = line.substr(0, line.find(' '));
+    const bool is_command = Client::knows(word) || Nodes::knows(word) || word == "connect" ||
+                            word == "ctl" || word == "advance" || word == "#";
+    if (is_command && std::ranges::count(output, line) == 0)
+      throw ScriptError("`" + line + "` is indented, as only output is");
+  }
+}
+
 /// `steps` begin with `case`. Stops at the first output that differs, unless it `rewrites`.
 bool run_case(const std::string& path, std::span<Step> steps, std::uint64_t seed, bool rewrites) {
   const Workplace workplace;
@@ -83,6 +94,7 @@ bool run_case(const std::string& path, std::span<Step> steps, std::uint64_t seed
       Lines output = world.run(step);
       for (const std::string& line : &step == &steps.back() ? world.finish() : Lines())
         output.push_back(line);
+      if (rewrites) check_indentation(step.output, output);
       if (rewrites) step.output = output;
       if (step.output == output) continue;
       std::fputs(place.c_str(), stdout);
@@ -155,6 +167,7 @@ int run(Words words) {
       ++counts.failed;
     }
   }
+  if (counts.passed + counts.failed == 0) std::puts("found no such case");
   std::printf("%zu passed, %zu failed\n", counts.passed, counts.failed);
   return counts.failed > 0 || counts.passed == 0;
 }

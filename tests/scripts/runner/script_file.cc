@@ -35,11 +35,17 @@ std::string Step::input_text() const {
 ScriptFile ScriptFile::parse(const std::string& text) {
   ScriptFile file;
   std::size_t number = 0;
-  for (const std::string& line : lines_of(text)) {
+  for (std::string line : lines_of(text)) {
     const auto fail = [&number](const char* why) {
       throw ScriptError("line " + std::to_string(number) + ": " + why);
     };
     ++number;
+    if (line.ends_with('\r')) fail("lines end with LF, not with CR LF");
+    if (!line.starts_with('>')) line.erase(line.find_last_not_of(' ') + 1);
+    if (!line.starts_with('>') && !line.starts_with(kIndent) && line.find('\t') != line.npos)
+      fail("use spaces, not tabs");
+    if (line.starts_with("case ") && std::ranges::count(file.steps, line, &Step::command) > 0)
+      fail("another case has this name");
     if (line.empty() || line.starts_with('#')) {
       file.after.push_back(line);
     } else if (!line.starts_with(' ') && !line.starts_with('>')) {
@@ -55,6 +61,7 @@ ScriptFile ScriptFile::parse(const std::string& text) {
       fail("input begins with `> `, and output with four spaces");
     }
   }
+  if (file.steps.empty()) throw ScriptError("the file has no case");
   return file;
 }
 

@@ -1,6 +1,7 @@
 #include "tests/scripts/runner/words.h"
 
 #include <algorithm>
+#include <cctype>
 #include <cstdlib>
 #include <map>
 #include <utility>
@@ -20,8 +21,10 @@ std::string unquoted(const std::string& line, std::size_t& at) {
     } else if (line[++at] == 'x') {
       piece += static_cast<char>(Words::number_in("0x" + line.substr(at + 1, 2)));
       at += 2;
-    } else {
+    } else if (line[at] == 'n' || line[at] == '"' || line[at] == '\\') {
       piece += line[at] == 'n' ? '\n' : line[at];
+    } else {
+      throw ScriptError(R"(double quotes know \n, \xNN, \" and \\; use single ones for a pattern)");
     }
   }
   throw ScriptError("a quote is not closed");
@@ -34,7 +37,8 @@ std::uint64_t with_unit(const std::string& text,
   if (end == text.c_str() || text.starts_with('-') || !units.contains(end)) {
     std::string known;
     for (const auto& one : units) known += one.first.empty() ? "" : " " + one.first;
-    throw ScriptError("`" + text + "` must be a number; its units are" + known);
+    throw ScriptError("`" + text + "` must be a number" + (units.contains("") ? ", perhaps" : "") +
+                      " with one of the units" + known);
   }
   return count * units.at(end);
 }
@@ -50,6 +54,9 @@ Pipeline Pipeline::parse(const std::string& line) {
     std::string word;
     for (; at < line.size() && line[at] != ' '; ++at)
       word += line[at] == '\'' || line[at] == '"' ? unquoted(line, at) : line.substr(at, 1);
+    if (line.compare(begin, 2, "{\"") == 0) throw ScriptError("put JSON in single quotes");
+    if (line.compare(begin, 2, "# ") == 0 && std::isalnum(static_cast<unsigned char>(line[at + 1])))
+      throw ScriptError("a comment needs its own line; write the topic filter as '#'");
     const char sign = at - begin == 1 ? line[begin] : ' ';
     if (sign == '|') {
       all.filters.emplace_back();
@@ -61,6 +68,8 @@ Pipeline Pipeline::parse(const std::string& line) {
   }
   return all;
 }
+
+bool Words::has(std::string_view name) const { return std::ranges::count(words_, name) > 0; }
 
 bool Words::flag(std::string_view name) { return std::erase(words_, name) > 0; }
 

@@ -12,7 +12,7 @@
 
 namespace skald::script {
 
-/// A command that is split as a shell would.
+/// A command, split at spaces outside of quotes.
 struct Pipeline {
   static Pipeline parse(const std::string& line);
 
@@ -26,6 +26,7 @@ class Words {
  public:
   explicit Words(Lines words) : words_(std::move(words)) {}
 
+  bool has(std::string_view name) const;
   bool flag(std::string_view name);
   std::optional<std::string> option(std::string_view name);
   Lines options(std::string_view name);
