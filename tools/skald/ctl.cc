@@ -10,6 +10,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <span>
 #include <utility>
 
 #include "actors/net/admin_socket.h"
@@ -132,8 +133,12 @@ CLI::App* add_ctl_command(CLI::App& app, CtlArguments& arguments,
   ctl->add_flag("--json", arguments.command.json, "print JSON");
   ctl->fallthrough();  // --json may follow the command
   const std::size_t at = command_in(words);
-  const bool wants_help = std::ranges::count(words, "--help") + std::ranges::count(words, "-h") > 0;
-  add_operator_commands(*ctl, arguments.command, at < words.size() && !wants_help ? words[at] : "");
+  // Only the typed command is added, which is faster. Help needs all of them. So does an unknown
+  // option before the command, because the next word may or may not be its value.
+  bool needs_all = std::ranges::count(words, "--help") + std::ranges::count(words, "-h") > 0;
+  for (const std::string& word : std::span(words).first(std::min(at, words.size())))
+    needs_all |= word.starts_with('-') && ctl->get_option_no_throw(word) == nullptr;
+  add_operator_commands(*ctl, arguments.command, at < words.size() && !needs_all ? words[at] : "");
   CLI::App* backup =
       ctl->add_subcommand("backup", "copy sessions, retained messages and users into a file")
           ->group(admin::kMaintenanceTask.title);
