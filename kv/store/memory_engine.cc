@@ -1,5 +1,6 @@
 #include "kv/store/memory_engine.h"
 
+#include <ranges>
 #include <utility>
 
 #include "config/base/assert.h"
@@ -36,13 +37,24 @@ MemoryEngine::Map& MemoryEngine::writable() {
   return *map_;
 }
 
+namespace {
+
+std::uint64_t sum_of(const auto& sizes) {
+  std::uint64_t bytes = 0;
+  for (const auto& one : sizes) bytes += one.second;
+  return bytes;
+}
+
+}  // namespace
+
 /// Sets the key, or erases it if `value` is absent. Returns the old value.
 std::optional<std::string> MemoryEngine::put(Map& map, const std::string& key,
                                              const std::optional<std::string>& value) {
   std::optional<std::string> before;
+  std::uint64_t& bytes = std::prev(bytes_from_.upper_bound(key))->second;
   auto at = map.lower_bound(key);
   if (at != map.end() && at->first == key) {
-    bytes_ -= key.size() + at->second.size();
+    bytes -= key.size() + at->second.size();
     before = std::move(at->second);
   } else if (value) {
     at = map.emplace_hint(at, key, std::string());
@@ -50,7 +62,7 @@ std::optional<std::string> MemoryEngine::put(Map& map, const std::string& key,
     return before;
   }
   if (value) {
-    bytes_ += key.size() + value->size();
+    bytes += key.size() + value->size();
     at->second = *value;
   } else {
     map.erase(at);
@@ -133,19 +145,31 @@ Status MemoryEngine::compact(std::string_view, std::string_view) { return status
 
 std::uint64_t MemoryEngine::approximate_bytes(std::string_view begin, std::string_view end) {
   if (end <= begin) return 0;
-  const auto sum = [](auto at, auto last) {
-    std::uint64_t bytes = 0;
-    for (; at != last; ++at) bytes += at->first.size() + at->second.size();
-    return bytes;
-  };
-  const auto first = map_->lower_bound(begin), last = map_->lower_bound(end);
-  // Most questions are about nearly all keys. Then the few others are quicker to sum.
-  constexpr int kFew = 32;
-  auto before = first, after = last;
-  for (int i = 0; i < kFew && before != map_->begin(); ++i) --before;
-  for (int i = 0; i < kFew && after != map_->end(); ++i) ++after;
-  if (before != map_->begin() || after != map_->end()) return sum(first, last);
-  return bytes_ - sum(before, first) - sum(last, after);
+  constexpr std::size_t kBoundariesMax = 256;
+  if (bytes_from_.size() > kBoundariesMax) bytes_from_ = {{"", sum_of(bytes_from_)}};
+  const auto first = boundary_at(begin);
+  return sum_of(std::ranges::subrange(first, boundary_at(end)));
+}
+
+std::uint64_t MemoryEngine::memory_bytes() { return sum_of(bytes_from_); }
+
+/// Adds the boundary if it is new. That walks from `key` to both neighbours, until it meets one.
+MemoryEngine::Sizes::iterator MemoryEngine::boundary_at(std::string_view key) {
+  const auto next = bytes_from_.upper_bound(key);
+  const auto before = std::prev(next);
+  if (before->first == key) return before;
+  const auto first = map_->lower_bound(before->first);
+  const auto last = next == bytes_from_.end() ? map_->end() : map_->lower_bound(next->first);
+  std::uint64_t below = 0, above = 0;
+  auto down = map_->lower_bound(key), up = down;
+  for (; down != first && up != last; ++up) {
+    --down;
+    below += down->first.size() + down->second.size();
+    above += up->first.size() + up->second.size();
+  }
+  if (up != last) above = before->second - below;
+  before->second -= above;
+  return bytes_from_.emplace_hint(next, key, above);
 }
 
 Status MemoryEngine::status() const { return status_; }

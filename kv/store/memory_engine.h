@@ -36,26 +36,30 @@ class MemoryEngine final : public Engine {
   Status flush() override;
   Status compact(std::string_view begin, std::string_view end) override;
   std::uint64_t approximate_bytes(std::string_view begin, std::string_view end) override;
-  std::uint64_t memory_bytes() override { return bytes_; }
+  std::uint64_t memory_bytes() override;
   Status status() const override;
   Status soundness() const override { return soundness_; }
   Status reopen() override;
 
  private:
   using Map = std::map<std::string, std::string, std::less<>>;
+  using Sizes = std::map<std::string, std::uint64_t, std::less<>>;
   class Cursor;
   class Snapshot;
 
   Map& writable();
   std::optional<std::string> put(Map& map, const std::string& key,
                                  const std::optional<std::string>& value);
+  Sizes::iterator boundary_at(std::string_view key);
   bool fails();
   Status check(std::string_view key);
 
   const bool may_fail_;
   // The keys and values. A write copies the map first if a cursor or snapshot shares it.
   std::shared_ptr<Map> map_ = std::make_shared<Map>();
-  std::uint64_t bytes_ = 0;  // total size of the keys and values in map_
+  // The size of the keys and values from each boundary to the next. The boundaries are the keys
+  // that approximate_bytes() was asked about, because it gets the same questions every second.
+  Sizes bytes_from_ = {{"", 0}};
   // For each apply() since the last flush, the writes that undo it.
   std::vector<std::vector<EngineWrite>> undo_;
   Status status_;

@@ -335,5 +335,22 @@ BOOST_AUTO_TEST_CASE(a_backlog_of_compactions_is_reported_until_they_have_caught
   BOOST_TEST(backlog == 0);
 }
 
+BOOST_AUTO_TEST_CASE(the_memory_engine_knows_the_size_of_any_interval) {
+  Random random(5);
+  MemoryEngine engine;
+  std::map<std::string, std::uint64_t> sizes;
+  const auto any_key = [&random] { return std::to_string(random.below(600)); };
+  for (int step = 0; step < 3000; ++step) {
+    const std::string key = any_key(), value(random.below(9), 'x');
+    const auto written = value.empty() ? std::nullopt : std::optional<std::string_view>(value);
+    BOOST_REQUIRE(engine.apply({{key, written}}).ok());
+    sizes[key] = written ? key.size() + value.size() : 0;
+    const std::string begin = any_key(), end = any_key();
+    std::uint64_t expected = 0;
+    for (const auto& [one, bytes] : sizes) expected += begin <= one && one < end ? bytes : 0;
+    BOOST_REQUIRE_EQUAL(engine.approximate_bytes(begin, end), expected);
+  }
+}
+
 }  // namespace
 }  // namespace skald::store::data_store_test
