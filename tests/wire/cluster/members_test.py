@@ -1,6 +1,7 @@
 """Nodes that differ from the others: with an outdated data directory, a new disk or a full one,
 without inboxes, without seeds, with splits that are only in their logs."""
 import contextlib
+import itertools
 import os
 import shutil
 import sys
@@ -128,11 +129,20 @@ def test_the_disk_of_one_node_is_full():
         except OSError:
             pass  # it is full
         payloads = [bytes([number]) * 20_000 for number in range(10)]
-        for payload in payloads:
-            order(cluster.nodes[1], payload)
+        client = cluster.nodes[1].client()
+
+        def is_taken(payload):
+            """The tenant has no room from when the others hear of the full disk."""
+            client.send(publish("orders", payload, 1, 1))
+            answer = client.receive()
+            check(answer == puback(1) or b"used up its share" in answer, answer)
+            return answer == puback(1)
+        taken = len(list(itertools.takewhile(is_taken, payloads)))
         cluster.nodes[0].wait_for_log("No space left")
         disk.make_room()
         until(lambda: not ask(cluster.data(0), "status")["waits"], "it serves again", READY)
+        for payload in payloads[taken:]:
+            until(lambda payload=payload: is_taken(payload), "the tenant has room again")
         cluster.kill(1)
         expect_orders(cluster.nodes[2], *payloads)
 
