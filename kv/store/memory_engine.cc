@@ -1,6 +1,5 @@
 #include "kv/store/memory_engine.h"
 
-#include <ranges>
 #include <utility>
 
 #include "config/base/assert.h"
@@ -39,9 +38,9 @@ MemoryEngine::Map& MemoryEngine::writable() {
 
 namespace {
 
-std::uint64_t sum_of(const auto& sizes) {
+std::uint64_t sum_of(auto first, auto last) {
   std::uint64_t bytes = 0;
-  for (const auto& one : sizes) bytes += one.second;
+  for (; first != last; ++first) bytes += first->second;
   return bytes;
 }
 
@@ -146,12 +145,14 @@ Status MemoryEngine::compact(std::string_view, std::string_view) { return status
 std::uint64_t MemoryEngine::approximate_bytes(std::string_view begin, std::string_view end) {
   if (end <= begin) return 0;
   constexpr std::size_t kBoundariesMax = 256;
-  if (bytes_from_.size() > kBoundariesMax) bytes_from_ = {{"", sum_of(bytes_from_)}};
+  if (bytes_from_.size() > kBoundariesMax) bytes_from_ = {{"", memory_bytes()}};
   const auto first = boundary_at(begin);
-  return sum_of(std::ranges::subrange(first, boundary_at(end)));
+  return sum_of(first, boundary_at(end));
 }
 
-std::uint64_t MemoryEngine::memory_bytes() { return sum_of(bytes_from_); }
+std::uint64_t MemoryEngine::memory_bytes() {
+  return sum_of(bytes_from_.begin(), bytes_from_.end());
+}
 
 /// Adds the boundary if it is new. That walks from `key` to both neighbours, until it meets one.
 MemoryEngine::Sizes::iterator MemoryEngine::boundary_at(std::string_view key) {
