@@ -76,6 +76,7 @@ def test_a_replayed_log_is_cut():
     """With the default reserve, much log awaits a flush. A full disk asks for that at once."""
     with SmallNodes(600, reserve=256 * MB) as site:
         site.store("jobs", 20)
+        until(lambda: site.ballast(0) >= 40 * MB, "the ballast follows the burst")  # gap 22
         site.kill(0)
         site.disks[0].fill_up()
         site.start(0)
