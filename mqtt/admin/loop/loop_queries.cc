@@ -298,7 +298,7 @@ Part LoopQueries::part(const CountBarred& question, const std::string& resume) {
   const auth::DirectoryRef users = node_.rules()->users->with(table);
   Count found;
   std::string next = each(resume, [&](const broker::Connection& one) {
-    found.count += !one.closed && !one.peer().own && one.identity() &&
+    found.count += is_connected(one) && !one.peer().own &&
                    users->why_barred(*one.identity(), one.client_id()) != nullptr;
   });
   return {found, std::move(next)};
