@@ -32,10 +32,7 @@ class MixedWorld {
     }
     steps(10 * kSecond);
     while (requests_.check_open() > 0 && shop_.violation().none()) step();
-    for (limits_lifted_ = 0; has_[kQuotas] && limits_lifted_ != 3 && shop_.violation().none();) {
-      set_quotas(false);
-      steps(kSecond);
-    }
+    if (has_[kQuotas]) lift_quotas();
     if (has_[kRights]) shop_.allow_only("#");
     for (const Micros end = now() + 400 * kSecond; now() < end && !missing().empty();)
       steps(kSecond);
@@ -300,7 +297,7 @@ class MixedWorld {
   }
 
   void set_quotas(bool are_tight) {
-    constexpr const char* kLimits[] = {"total_queue_bytes", "total_persistent_session_space_bytes"};
+    constexpr const char* kLimits[] = {"TotalQueueBytes", "TotalPersistentSessionSpaceBytes"};
     const bool by_disk = are_tight && random_.one_in(2);
     const std::uint64_t tight = are_tight && !by_disk ? random_.below(2) : std::size(kLimits);
     for (unsigned i = 0; i < std::size(kLimits); ++i) {
@@ -314,6 +311,16 @@ class MixedWorld {
   }
 
   // -- the end
+
+  void lift_quotas() {
+    constexpr unsigned kBoth = 3;
+    limits_lifted_ = 0;
+    for (const Micros end = now() + 60 * kSecond; limits_lifted_ != kBoth && now() < end;) {
+      set_quotas(false);
+      steps(kSecond);
+    }
+    shop_.expect(limits_lifted_ == kBoth, "operations", "a limit cannot be reset");
+  }
 
   /// Names the first message that is still owed; empty if there is none.
   std::string missing() const {
