@@ -78,10 +78,12 @@ class SmallNodes(contextlib.ExitStack):
         writer.close()
 
     def ballast(self, index):
+        """Blocks beyond the size do not count: a kill during fallocate() gives them back."""
         try:
-            return os.stat(self.disks[index].data + "/BALLAST").st_blocks * 512
+            info = os.stat(self.disks[index].data + "/BALLAST")
         except FileNotFoundError:
             return 0
+        return min(info.st_size, info.st_blocks * 512)
 
     def used(self, index):
         """The bytes of the log and the stores."""
