@@ -74,11 +74,12 @@ def test_a_tenant_opens_all_connections(count):
         inside = [site.login("a", f"c{n}") for n in range(26)]
         for _ in range(CONNECTIONS):
             site.knock("a")
+        # First, because the next sockets displace those whose CONNECT the node has not read.
+        site.nodes[0].wait_for_log("OUT_OF_TENANT_RESOURCE")
         for _ in range(CONNECTIONS):
             site.nodes[0].socket(5)  # never says a word
         until(lambda: gets_in(site, "b"), "a connection for b")
         until(lambda: gets_in(site, "a", "c0"), "a takeover")
-        site.nodes[0].wait_for_log("OUT_OF_TENANT_RESOURCE")
         for one in inside[1:]:
             quiet(one)
 
