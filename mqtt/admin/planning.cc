@@ -1,0 +1,34 @@
+#include "mqtt/admin/planning.h"
+
+#include "mqtt/admin/operations/descriptor.h"
+#include "mqtt/admin/plans/plans.h"
+
+namespace skald::admin {
+
+void Planning::check_by(Executor whom, std::function<void(Done)> then) const {
+  Question trial = command;
+  trial.consent.dry_run = true;
+  ask(whom, std::move(trial), std::move(then));
+}
+
+void Planning::try_step(setup::Step step, Differences plan) const {
+  const auto tried = [done = done, yes = command.consent.yes, plan](Answer answer) mutable {
+    const Result<Differences> found = expect<Differences>(std::move(answer));
+    // A confirmed command does not depend on its trial.
+    if (!found) return yes ? done(std::move(plan)) : done(found.error());
+    if (!found->differences.empty()) plan.differences.back().loss = found->differences.back().loss;
+    plan.notes = found->notes;
+    plan.needs_yes = found->needs_yes;
+    done(std::move(plan));
+  };
+  calls.command({Executor::set_up}, TryStep{std::move(step)}, tried);
+}
+
+/// A command without an overload of plan() in plans.h does not compile.
+void make_plan(const Planning& planning) {
+  with_operation(planning.command, [&]<class Q>(const Q& one) {
+    if constexpr (planned_by<Q>() == PlannedBy::planning) plan(one, planning);
+  });
+}
+
+}  // namespace skald::admin
