@@ -15,5 +15,7 @@ struct Declared {
 /// Blocks while it asks the ranges. Fails if one that has a route is missing from their answers.
 /// With `only_of_sinks`, it asks only for the queues of sinks.
 Result<Declared> list_declared(const Node& node, BlockingCalls& calls, bool only_of_sinks);
+/// Asks the ranges of one queue or stream. Fails if they do not answer.
+Result<setup::Held> held_by(const setup::Id& id, BlockingCalls& calls);
 
 }  // namespace skald::admin

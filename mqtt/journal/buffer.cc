@@ -8,7 +8,7 @@
 namespace skald::journal {
 
 static std::string operation_of(const Event& event) {
-  return event.text.substr(0, event.text.find(' '));
+  return event.text.substr(0, event.text.find_first_of(" :"));
 }
 
 void Buffer::add(Event event, std::uint64_t now_ms) {

@@ -158,13 +158,13 @@ Status edit_account(const Step& step, auth::AccountEditor& editor) {
 }  // namespace
 
 std::vector<std::string> Step::lines() const {
-  if (!after) return {};
-  const Definition old = before.value_or(Definition{});
+  const Definition old = before.value_or(Definition{}), next = after.value_or(Definition{});
   std::vector<std::string> all;
-  for (const std::string& key : config::differing_keys(old, *after)) {
-    const std::string now = config::value_text(id, concealed(id, *after), key);
+  for (const std::string& key : config::differing_keys(old, next)) {
+    const std::string now = config::value_text(id, concealed(id, next), key);
     const std::string was = config::value_text(id, concealed(id, old), key);
-    all.push_back(key + " = " + now + (!before ? "" : was == now ? ", a new one" : ", was " + was));
+    const std::string old_text = !before ? "" : was == now ? ", a new one" : ", was " + was;
+    all.push_back(after ? key + " = " + now + old_text : key + " was " + was);
   }
   return all;
 }

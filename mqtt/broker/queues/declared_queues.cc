@@ -110,19 +110,23 @@ const dist::QueueReceiver* DeclaredQueues::find(const QueueOptions& wanted) cons
   return loop_.dispatch.declared(config::tenant_of(wanted), wanted.name);
 }
 
+Status DeclaredQueues::check_filter(const QueueOptions& wanted) const {
+  const std::string tenant(config::tenant_of(wanted)), filter = config::filter_of(wanted);
+  const auto* const existing = find(wanted);
+  if (existing == nullptr || existing->topics() == filter) return {};
+  if (!may_change_filter(existing->topics(), filter)) return other_filter(*existing);
+  if (declared_id(wanted) == existing->queue || !has_group(loop_, tenant, declared_id(wanted)))
+    return {};
+  return Error{"clients have subscribed to " + declared_id(wanted) +
+               " as a group of their own; let them leave it before the queue gets that filter"};
+}
+
 void DeclaredQueues::submit(const QueueOptions& wanted, bool may_found, const Told& told,
                             std::optional<std::uint64_t> expected) {
+  if (const Status may = check_filter(wanted); !may) return told(may.error());
   const std::string tenant(config::tenant_of(wanted)), filter = config::filter_of(wanted);
   const auto* const existing = find(wanted);
   const std::string id = existing != nullptr ? existing->queue : declared_id(wanted);
-  if (existing != nullptr && existing->topics() != filter &&
-      !may_change_filter(existing->topics(), filter))
-    return told(other_filter(*existing));
-  if (existing != nullptr && existing->topics() != filter && declared_id(wanted) != id &&
-      has_group(loop_, tenant, declared_id(wanted)))
-    return told(
-        Error{"clients have subscribed to " + declared_id(wanted) +
-              " as a group of their own; let them leave it before the queue gets that filter"});
   const auto answered = [this, wanted, tenant, id, told](const Answer& answer) {
     if (answer.result != Answer::Result::done) return told(failure_of(answer, wanted.name));
     if (const auto* first = find(wanted); first != nullptr && first->queue != id) {
@@ -144,7 +148,9 @@ void DeclaredQueues::submit(const QueueOptions& wanted, bool may_found, const To
 
 void DeclaredQueues::describe(const std::string& tenant, const std::string& name,
                               Declarations::Described done) {
-  const std::string id = loop_.dispatch.declared(tenant, name)->queue;
+  const dist::QueueReceiver* const route = loop_.dispatch.declared(tenant, name);
+  if (route == nullptr) return done({}, 0);
+  const std::string id = route->queue;
   calls_.call(tenant, id, queue::Describe{}, [tenant, name, id, done](const Answer& answer) {
     if (!answer.settings) return done({}, 0);
     const queue::Settings& is = *answer.settings;
@@ -201,7 +207,7 @@ Status DeclaredQueues::check_not_of_sink(std::string_view tenant, const std::str
   return {};
 }
 
-void DeclaredQueues::declare(QueueOptions wanted, Told told) {
+void DeclaredQueues::declare(QueueOptions wanted, Told told, bool only_checks) {
   if (!declarations_.admit(told)) return;
   if (const auto fault = config::fault_of(wanted)) {
     return told(Error{std::string(fault->key) + " " + fault->what});
@@ -216,6 +222,10 @@ void DeclaredQueues::declare(QueueOptions wanted, Told told) {
       loop_.dispatch.declared(tenant, wanted.dead_letters) == nullptr) {
     return told(Error{"dead_letters: " + no_such_queue(wanted.dead_letters).message});
   }
+  if (only_checks) {
+    const Status may = check_filter(wanted);
+    return may ? told(std::string()) : told(may.error());
+  }
   if (const auto* is = find(wanted); is != nullptr && is->topics().size() >= wanted.filter.size())
     return submit(wanted, false, told);
   const auto room = loop_.accounts.reserve_for_command(
@@ -225,7 +235,7 @@ void DeclaredQueues::declare(QueueOptions wanted, Told told) {
 }
 
 void DeclaredQueues::command(const std::string& tenant, const std::string& name,
-                             queue::Operation operation, Told told) {
+                             queue::Operation operation, Told told, bool only_checks) {
   if (!declarations_.admit(told)) return;
   const std::string bare = name.substr(name.starts_with(topic::kQueue) ? topic::kQueue.size() : 0);
   const bool is_name = !bare.empty() && bare.find_first_of("/+#") == std::string::npos;
@@ -251,6 +261,7 @@ void DeclaredQueues::command(const std::string& tenant, const std::string& name,
       return told(Error{"a shared group ends with its last member; name a declared queue"});
     if (const Status may = check_not_of_sink(tenant, id); !may) return told(may.error());
   }
+  if (only_checks) return told(std::string());
   calls_.manage(tenant, id, operation, [name, operation, told](const Answer& answer) {
     if (answer.result == Answer::Result::full)
       return told(

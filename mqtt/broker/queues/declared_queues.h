@@ -28,13 +28,15 @@ class DeclaredQueues {
   /// Tells the dispatch which sinks exist. Call it when the records have changed.
   void follow_sinks();
 
+  // With `only_checks`, these two tell only whether this node would refuse them.
+
   /// Creates a queue, or replaces its settings. If `wanted` has no filter, an existing queue keeps
   /// its filter.
-  void declare(config::QueueOptions wanted, Told told);
+  void declare(config::QueueOptions wanted, Told told, bool only_checks = false);
   /// Runs an Undeclare, Purge, MoveBack or Remove. `name` is a declared queue's name, with or
   /// without `$queue/`, `$delayed`, or the id of a shared group.
   void command(const std::string& tenant, const std::string& name, queue::Operation operation,
-               Told told);
+               Told told, bool only_checks = false);
 
   // For DeclaredStates. These bypass the tenant's limits, as the node's file does.
   void describe(const std::string& tenant, const std::string& name, Declarations::Described done);
@@ -44,6 +46,7 @@ class DeclaredQueues {
  private:
   const dist::QueueReceiver* find(const config::QueueOptions& wanted) const;
   Status check_not_of_sink(std::string_view tenant, const std::string& id) const;
+  Status check_filter(const config::QueueOptions& wanted) const;
   void submit(const config::QueueOptions& wanted, bool may_found, const Told& told,
               std::optional<std::uint64_t> expected = {});
 

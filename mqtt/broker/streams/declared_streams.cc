@@ -217,7 +217,7 @@ bool DeclaredStreams::reserve(const Name& name, const std::string& filter, std::
   return true;
 }
 
-void DeclaredStreams::add(const StreamOptions& wanted, Told told) {
+void DeclaredStreams::add(const StreamOptions& wanted, Told told, bool only_checks) {
   constexpr auto kTotal = config::TenantKey::total_queues;
   if (!declarations_.admit(told)) return;
   if (const auto fault = config::fault_of(wanted))
@@ -226,7 +226,8 @@ void DeclaredStreams::add(const StreamOptions& wanted, Told told) {
   if (loop_.dispatch.stream(name.tenant, name.stream) == nullptr &&
       !reserve(name, wanted.filter, wanted.partitions, told))
     return;
-  if_it_fits(name, wanted.max_bytes, told, [this, name, wanted, told] {
+  if_it_fits(name, wanted.max_bytes, told, [this, name, wanted, told, only_checks] {
+    if (only_checks) return told(std::string());
     const bool is_reserved = loop_.node.usage.reserve(name.tenant, kTotal);
     call(
         name, 0, stream::Declare{stream_settings(wanted), is_reserved},
@@ -238,7 +239,7 @@ void DeclaredStreams::add(const StreamOptions& wanted, Told told) {
 }
 
 void DeclaredStreams::command(const std::string& tenant, const std::string& stream,
-                              stream::Operation operation, Told told) {
+                              stream::Operation operation, Told told, bool only_checks) {
   if (!declarations_.admit(told)) return;
   const Name name{tenant, stream};
   if (!config::is_stream_name(stream))
@@ -260,7 +261,8 @@ void DeclaredStreams::command(const std::string& tenant, const std::string& stre
       return;
   }
   if_it_fits(name, change != nullptr ? change->max_bytes.value_or(0) : 0, told,
-             [this, name, operation, words, told] {
+             [this, name, operation, words, told, only_checks] {
+               if (only_checks) return told(std::string());
                call(name, 0, operation, [this, name, words, told](const stream::Answer& answer) {
                  finish(name, answer, words, told);
                });

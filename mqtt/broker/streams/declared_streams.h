@@ -23,13 +23,14 @@ class DeclaredStreams {
   DeclaredStreams(LoopState& loop, InboxCalls& inbox, QueueCalls& calls)
       : loop_(loop), inbox_(inbox), calls_(calls) {}
 
-  // `told` is called when the command is in effect on all nodes.
+  // `told` is called when the command is in effect on all nodes. With `only_checks`, it tells
+  // only whether this node would refuse it.
 
   /// Creates a stream. If it exists, it must have these very settings.
-  void add(const config::StreamOptions& wanted, Told told);
+  void add(const config::StreamOptions& wanted, Told told, bool only_checks = false);
   /// Runs a Change, Purge or Delete.
   void command(const std::string& tenant, const std::string& name, stream::Operation operation,
-               Told told);
+               Told told, bool only_checks = false);
 
   /// Carries out an intent of a partition that this node leads.
   void spread(RangeId range, const stream::Changed& changed);
