@@ -180,8 +180,7 @@ Result<admin::Question> question_of(const admin::Descriptor& operation,
   std::string names;
   const admin::Parameters parameters = operation.parameters(question);
   // An empty condition, as from a script's unset variable, would widen a deletion.
-  const bool deletes_in_bulk = std::ranges::any_of(
-      parameters, [](const auto& one) { return std::string_view(one.name) == "dry_run"; });
+  const bool deletes_in_bulk = operation.planned_by == admin::PlannedBy::itself;
   for (const admin::Parameter& one : parameters) {
     names.append(names.empty() ? "" : ", ").append(one.name);
     const auto found = arguments.find(one.name);

@@ -113,12 +113,20 @@ std::string schema_name(const admin::Descriptor& operation) {
                                                                       : std::string(operation.name);
 }
 
+json_t* answer_schema(const admin::Descriptor& operation) {
+  json_t* const usual = reference_to("schemas", schema_name(operation));
+  if (operation.planned_by != admin::PlannedBy::planning &&
+      operation.planned_by != admin::PlannedBy::records)
+    return usual;
+  return json_pack("{s:[o,o]}", "oneOf", usual, reference_to("schemas", "plan"));
+}
+
 json_t* describe(const admin::Descriptor& operation) {
   json_t* const responses = json_object();
   const bool is_stream = operation.handler.way == admin::Handler::stream;
   json_t* const content =
       is_stream ? json_pack("{s:{s:{s:s}}}", "text/event-stream", "schema", "type", "string")
-                : json_content(reference_to("schemas", schema_name(operation)));
+                : json_content(answer_schema(operation));
   json_object_set_new(responses, "200",
                       json_pack("{s:s,s:o}", "description", "the answer", "content", content));
   for (const char* status : {"400", "401", "403", "409", "503"}) {
@@ -159,6 +167,7 @@ json_t* make_document() {
     json_object_set_new(schemas, schema_name(operation).c_str(),
                         schema_of(admin::Answer(operation.answer).record()));
   }
+  json_object_set_new(schemas, "plan", schema_of(admin::Answer(admin::Differences{}).record()));
   json_object_set_new(
       schemas, "error",
       json_pack("{s:s,s:{s:{s:s,s:{s:{s:s},s:{s:s}},s:[s,s]}},s:[s]}", "type", "object",

@@ -2,6 +2,7 @@
 
 #include "mqtt/admin/operations/audit.h"
 #include "mqtt/admin/operations/message.h"
+#include "mqtt/admin/operations/plan.h"
 #include "mqtt/admin/operations/topics.h"
 
 namespace skald::admin {
@@ -19,7 +20,19 @@ std::optional<journal::Event> AuditLog::request(const Question& question, const 
   return reads ? std::nullopt : std::optional(event);
 }
 
-void AuditLog::outcome(journal::Event request, bool is_done) {
+void AuditLog::outcome(journal::Event request, const Answer& answer) {
+  const bool is_done = !answer.is<Refused>();
+  if (answer.effects && !answer.effects->empty() && request.kind == journal::Kind::command) {
+    constexpr std::size_t kFrameBytes = 64;  // for the command's name, and the number of a part
+    const std::string command = request.text.substr(0, request.text.find(' '));
+    for (const std::string& line :
+         lines_of(*answer.effects, journal::Buffer::kTextBytes - kFrameBytes)) {
+      journal::Event effect{request.kind, command + ": " + line, request.by, request.tenant};
+      lines_.push_back(effect.text + " by " + effect.by);
+      entries_.add(std::move(effect), node_.wall_ms());
+    }
+    if (is_done) return;
+  }
   const std::string outcome = is_done ? "" : "refused or not confirmed: ";
   if (!is_done) lines_.push_back(outcome + request.text + " by " + request.by);
   const bool publishes = request.kind == journal::Kind::publish;

@@ -22,7 +22,8 @@ class AuditLog {
   /// is that of the token. If it returns an event, pass that to outcome().
   std::optional<journal::Event> request(const Question& question, const std::string& by,
                                         const std::string& tenant);
-  void outcome(journal::Event request, bool is_done);
+  /// A command with effects is recorded by those, and any other request by its parameters.
+  void outcome(journal::Event request, const Answer& answer);
 
  private:
   const Node& node_;

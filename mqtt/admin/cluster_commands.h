@@ -14,6 +14,8 @@
 
 namespace skald::admin {
 
+inline constexpr const char* kNoCluster = "this node is in no cluster";
+
 /// Says that the stores may now carry out a RaiseLevel. No operator sees it.
 struct LevelMayRise {
   std::uint64_t to = 0;
@@ -67,7 +69,7 @@ Result<std::string> change_cluster(auto& cluster, const Question& command) {
   if (const auto* one = command.get_if<TuneBalancer>())
     return controls.tune(one->balancer, one->setting, one->value);
   const auto& one = command.get<SwitchBalancer>();
-  if (one.here) return controls.switch_here(one.balancer, one.on);
+  if (one.here && !command.consent.dry_run) return controls.switch_here(one.balancer, one.on);
   return controls.switch_balancer(one.balancer, one.on);
 }
 
@@ -78,13 +80,14 @@ struct ClusterAnswer {
   records::Changes changes{};
 };
 
+/// A dry run changes nothing, and has the same answer.
 ClusterAnswer run_in_cluster(auto& cluster, const Question& command) {
   if (const auto* raise = command.get_if<RaiseLevel>())
     return {answer_to_level(raise->to, cluster.check_level(raise->to))};
   cluster.follow_removals();
   const Result<std::string> text = change_cluster(cluster, command);
   ClusterAnswer done{text ? Answer(Done{*text}) : Refused{text.error().message}};
-  if (const auto change = cluster.controls().take_change()) {
+  if (const auto change = cluster.controls().take_change(); change && !command.consent.dry_run) {
     done.changes = {
         {records::key_of(records::Kind::setting, change->name), change->value, change->expected}};
   }

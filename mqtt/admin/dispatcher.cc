@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "config/base/coding.h"
+#include "mqtt/admin/cluster_commands.h"
 #include "mqtt/admin/operations/admin_codec.h"
 #include "mqtt/admin/operations/descriptor.h"
 #include "mqtt/admin/operations/edge.h"
@@ -25,7 +26,7 @@ Reply Dispatcher::open(Request request) {
     const auto found = requests_.extract(number);
     if (found.empty()) return;
     if (const auto& audit = found.mapped().audit) {
-      audit_.outcome(*audit, !answer.is<Refused>());
+      audit_.outcome(*audit, answer);
       if (audit->kind == journal::Kind::command) write_journal();
     }
     found.mapped().reply(std::move(answer));
@@ -34,11 +35,17 @@ Reply Dispatcher::open(Request request) {
 
 void Dispatcher::ask(Result<Question> question, const Origin& origin, Reply reply) {
   Request request{std::move(reply), node_.monotonic_us()};
-  if (question) request.audit = audit_.request(*question, origin.by, origin.tenant);
+  // The node's own commands are steps of an operator's, whose plan has them.
+  const bool is_step = origin.way == Origin::own_thread && question &&
+                       descriptor_of(*question).planned_by != PlannedBy::nobody;
+  if (question && !is_step) request.audit = audit_.request(*question, origin.by, origin.tenant);
+  // The journal only counts publishes, so they need no plan unless one is asked for.
+  const bool plans = (request.audit && request.audit->kind == journal::Kind::command) ||
+                     (question && question->consent.dry_run);
   const bool stays_here = origin.way == Origin::socket && is_edge();
   dispatch(std::move(question),
            {open(std::move(request)), origin.tenant, origin.way == Origin::http,
-            stays_here ? Reach::node : Reach::cluster});
+            stays_here ? Reach::node : Reach::cluster, plans});
 }
 
 bool Dispatcher::admits(const OpenClient& client) const {
@@ -62,6 +69,7 @@ void Dispatcher::hear_question(NodeId from, std::uint64_t number, std::string_vi
   Result<Question> question = decode_question(bytes);
   if (question && descriptor_of(*question).handler.nodes == Handler::asked)
     question = Error{"other nodes may not ask this"};
+  if (question && is_dry_run(*question)) question = Error{"the asked node makes the plan"};
   const auto reply = [this, from, number](Answer part) {
     ready_.frames.push_back({from, frame_of(FrameKind::answer, number, encode(std::move(part)))});
   };
@@ -90,23 +98,40 @@ Status Dispatcher::check(Question& question, const Requester& by) const {
 void Dispatcher::dispatch(Result<Question> question, const Requester& by) {
   const Status fits = question ? check(*question, by) : question.error();
   if (!fits) return by.reply(Refused{fits.error().message});
-  const auto pass_to = [&](Executor one) { calls_.command(one, std::move(*question), by.reply); };
-  switch (descriptor_of(*question).handler.way) {
+  const Descriptor& descriptor = descriptor_of(*question);
+  if (by.plans && descriptor.planned_by == PlannedBy::planning) {
+    const auto then = [this, command = *question, by](Reply reply) {
+      execute(command, by.with(std::move(reply)));
+    };
+    return make_plan(own_.planning(*question, by, then));
+  }
+  if (descriptor.effects == nullptr) return execute(std::move(*question), by);
+  execute(*question, by.with([&descriptor, command = *question, reply = by.reply](Answer answer) {
+    if (answer.type() == descriptor.answer.type())
+      answer.effects =
+          std::make_shared<std::vector<Difference>>(descriptor.effects(answer, command));
+    reply(std::move(answer));
+  }));
+}
+
+void Dispatcher::execute(Question question, const Requester& by) {
+  const auto pass_to = [&](Executor one) { calls_.command(one, std::move(question), by.reply); };
+  switch (descriptor_of(question).handler.way) {
     case Handler::admin:
-      return own_.run(std::move(*question), by);
+      return own_.run(std::move(question), by);
     case Handler::records:
-      return own_.use_records(std::move(*question), by);
+      return own_.use_records(std::move(question), by);
     case Handler::parts:
-      return calls_.gather(*question, by.reply, by.reach);
+      return calls_.gather(question, by.reply, by.reach);
     case Handler::first_loop:
       return pass_to({Executor::loop, 0});
     case Handler::set_up:
       return pass_to({Executor::set_up});
     case Handler::cluster:
-      if (!node_.has_cluster()) return by.reply(Refused{"this node is in no cluster"});
+      if (!node_.has_cluster()) return by.reply(Refused{kNoCluster});
       return pass_to({Executor::cluster});
     case Handler::store: {
-      const std::vector<Executor> stores = calls_.executors_of(*question);
+      const std::vector<Executor> stores = calls_.executors_of(question);
       if (stores.empty()) return by.reply(Refused{"there is no store of that name"});
       return pass_to(stores.front());
     }
@@ -136,7 +161,7 @@ void Dispatcher::stop() {
 void Dispatcher::forget_requests(std::uint64_t before_us) {
   std::erase_if(requests_, [&](const auto& one) {
     if (one.second.since_us >= before_us) return false;
-    if (one.second.audit) audit_.outcome(*one.second.audit, false);
+    if (one.second.audit) audit_.outcome(*one.second.audit, Refused{});
     return true;
   });
 }

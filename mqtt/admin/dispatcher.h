@@ -65,6 +65,7 @@ class Dispatcher {
   void hear_question(NodeId from, std::uint64_t number, std::string_view bytes);
   Status check(Question& question, const Requester& by) const;
   void dispatch(Result<Question> question, const Requester& by);
+  void execute(Question question, const Requester& by);
   void forget_requests(std::uint64_t before_us);
   void write_journal();
   bool is_edge() const { return node_.options().node.role == config::NodeRole::edge; }

@@ -9,7 +9,9 @@ admin_units = {
   'admin': [cold_unit, files(
     'audit_log.cc', 'calls.cc', 'declared_lists.cc', 'dispatcher.cc', 'known_tenants.cc',
     'node_readings.cc', 'own_operations.cc', 'own_parts.cc', 'room_answers.cc',
-    'set_up_commands.cc', 'statistics.cc', 'stats.cc', 'status_rounds.cc', 'tenant_limits.cc')],
+    'set_up_commands.cc', 'statistics.cc', 'stats.cc', 'status_rounds.cc', 'tenant_limits.cc',
+    'planning.cc', 'plans/client_plans.cc', 'plans/message_plans.cc', 'plans/node_plans.cc',
+    'plans/queue_plans.cc')],
 }
 admin_dependencies = [operations, client, setup, tenant, lifecycle, dispatch, session, trace]
 admin_libs = []

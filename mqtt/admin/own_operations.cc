@@ -248,8 +248,6 @@ void OwnOperations::handle(CancelForAll& command, const Requester& by) {
 
 template <>
 void OwnOperations::handle(SetLimit& command, const Requester& by) {
-  if (const Status checked = check_limit(command, node_); !checked)
-    return by.reply(Refused{checked.error().message});
   const std::string name = tenant::record_name(command.tenant, command.name);
   const std::string now =
       command.value.empty() ? "again what the configuration says" : command.value + " on all nodes";
@@ -277,20 +275,25 @@ void OwnOperations::use_records(Question question, const Requester& by) {
   if (auto listed = list_accounts(question, accounts)) return by.reply(std::move(*listed));
   records::Changes changes;
   Answer done = edit_accounts(question, accounts, changes);
-  const auto* role = question.get_if<SetRole>();
-  if (role != nullptr && !role->yes && !changes.empty())
-    return set_role_unless_it_closes(*role, by);
-  calls_.commit(std::move(changes), std::move(done), by.reply);
+  if (done.is<Refused>()) return by.reply(std::move(done));
+  add_losses(plan_of(changes, accounts), planning(question, by, [this, changes, done](Reply reply) {
+               calls_.commit(changes, done, std::move(reply));
+             }));
 }
 
-void OwnOperations::set_role_unless_it_closes(SetRole role, const Requester& by) {
-  role.yes = true;
-  calls_.gather(CountBarred{{}, {role.name}, {role.rules}}, [this, role, by](const Answer& found) {
-    const auto* barred = found.get_if<Count>();
-    if (barred == nullptr || barred->count == 0) return use_records(role, by);
-    by.reply(Refused{"this closes " + std::to_string(barred->count) +
-                     " clients, whose ids the new rules do not allow\n" + Refused::kNeedsYes});
-  });
+Planning OwnOperations::planning(const Question& command, const Requester& by,
+                                 std::function<void(Reply)> execute) {
+  const auto planned = [consent = command.consent, reply = by.reply,
+                        execute = std::move(execute)](Result<Differences> plan) {
+    if (!plan) return reply(Refused{plan.error().message});
+    if (auto answer = answer_instead(*plan, consent)) return reply(std::move(*answer));
+    const auto effects = std::make_shared<std::vector<Difference>>(std::move(plan->differences));
+    execute([reply, effects](Answer answer) {
+      if (!answer.is<Refused>()) answer.effects = effects;
+      reply(std::move(answer));
+    });
+  };
+  return {node_, host_, calls_, status_, command, by.reach, planned};
 }
 
 void OwnOperations::run(Question question, const Requester& by) {

@@ -12,6 +12,7 @@
 #include "mqtt/admin/operations/message.h"
 #include "mqtt/admin/operations/problems.h"
 #include "mqtt/admin/operations/users.h"
+#include "mqtt/admin/planning.h"
 #include "mqtt/admin/status_rounds.h"
 #include "mqtt/client/operator_client.h"
 #include "mqtt/client/publishers.h"
@@ -24,6 +25,9 @@ struct Requester {
   std::string tenant{};  ///< to which its token is confined, if any
   bool by_http = false;
   Reach reach = Reach::cluster;
+  bool plans = false;  ///< the command needs a plan before it is carried out
+
+  Requester with(Reply other) const { return {std::move(other), tenant, by_http, reach, plans}; }
 };
 
 /// True if `name` is well-formed, or is empty, which means the default tenant.
@@ -41,6 +45,11 @@ class OwnOperations {
   /// Both require a question of their Handler::Way that has passed prepare().
   void run(Question question, const Requester& by);
   void use_records(Question question, const Requester& by);
+  /// A planning that ends with `execute` if the command's consent covers its plan, and else with the
+  /// answer. `execute` must call its argument instead of `by.reply`, so that the journal gets the
+  /// effects.
+  Planning planning(const Question& command, const Requester& by,
+                    std::function<void(Reply)> execute);
   void tick();
   /// Closes the own clients, and opens no more.
   void stop();
@@ -54,7 +63,6 @@ class OwnOperations {
   template <class Command>
   void with_next_clients(Command command, const Reply& reply);
   void mute(const SomeProblems& which, std::uint32_t seconds, const Reply& reply);
-  void set_role_unless_it_closes(SetRole role, const Requester& by);
   bool admits(const std::string& tenant, const Reply& reply) const;
   void publish(const std::string& tenant, std::span<Message> messages, const Requester& by,
                AnswerOf answer_of);

@@ -7,6 +7,7 @@
 #include "mqtt/admin/declared_lists.h"
 #include "mqtt/admin/known_tenants.h"
 #include "mqtt/admin/operations/catalog.h"
+#include "mqtt/admin/planning.h"
 #include "mqtt/auth/explain.h"
 #include "mqtt/records/state.h"
 #include "mqtt/setup/secrets.h"
@@ -45,7 +46,22 @@ setup::Definitions queues_of(const setup::Step& step) {
 /// One command, from reading the cluster to its answer.
 class SetUpRun {
  public:
-  SetUpRun(const Node& node, BlockingCalls& calls) : node_(node), calls_(calls) {}
+  SetUpRun(const Node& node, BlockingCalls& calls, Consent consent)
+      : node_(node), calls_(calls), consent_(std::move(consent)) {}
+
+  /// The steps that are taken, also if the command has failed later.
+  const std::vector<Difference>& effects() const { return effects_; }
+
+  Result<Answer> run(const TryStep& trial) {
+    const setup::Id& id = trial.step.id;
+    if (id.holds_messages()) {
+      const Result<setup::Held> held = held_by(id, calls_);
+      if (!held) return held.error();
+      declared_.held[id] = *held;
+    }
+    steps_ = {trial.step};
+    return answer_after(describe_steps());
+  }
 
   Result<Answer> run(const ExportSetUp&) {
     if (const Status known = read(false); !known) return known.error();
@@ -68,7 +84,7 @@ class SetUpRun {
 
   Result<Answer> run(const ApplySetUp& apply) {
     const Status planned = compare(apply);
-    return answer_after(planned ? take_steps(apply.yes, true) : planned);
+    return planned ? carry_out(true) : planned.error();
   }
 
   Result<Answer> run(const EditDefinition& edit) {
@@ -83,7 +99,7 @@ class SetUpRun {
         adds ? setup::Definition() : setup::concealed(edit.id, found->second);
     const Status planned = edit.action == edit.remove ? plan({}, {edit.id})
                                                       : plan({{edit.id, edit.edited(shown)}}, {});
-    return answer_after(planned ? take_steps(edit.yes, adds) : planned);
+    return planned ? carry_out(adds) : planned.error();
   }
 
  private:
@@ -95,6 +111,11 @@ class SetUpRun {
   Result<Answer> answer_after(const Status& done) {
     if (!done) return done.error();
     return Answer(std::move(answer_));
+  }
+
+  Result<Answer> carry_out(bool is_whole) {
+    if (auto answer = answer_instead(answer_, consent_)) return std::move(*answer);
+    return answer_after(take_steps(is_whole));
   }
 
   /// Returns false if `is_done` has not become true in time.
@@ -149,17 +170,19 @@ class SetUpRun {
     auto steps = setup::plan(wanted, deleted, present_);
     if (!steps) return steps.error();
     steps_ = std::move(*steps);
+    return describe_steps();
+  }
+
+  Status describe_steps() {
     planned_us_ = node_.monotonic_us();
     CountBarred roles;
     for (const setup::Step& step : steps_) {
       if (!step.changes()) continue;
       const Result<std::string> loss = loss_of(step, roles);
       if (!loss) return loss.error();
-      answer_.differences.push_back({std::string(step.id.section()), step.id.tenant, step.id.name,
-                                     !step.before ? "add"
-                                     : step.after ? "change"
-                                                  : "delete",
-                                     step.lines(), *loss});
+      answer_.differences.push_back(effect_of(step));
+      answer_.differences.back().loss = *loss;
+      answer_.needs_yes |= !loss->empty();
     }
     return {};
   }
@@ -208,11 +231,7 @@ class SetUpRun {
 
   bool has_time_to_count() const { return node_.monotonic_us() < planned_us_ + kWorkUs; }
 
-  Status take_steps(bool is_confirmed, bool is_whole) {
-    Differences losses{answer_.differences};
-    std::erase_if(losses.differences, [](const auto& one) { return one.loss.empty(); });
-    if (!is_confirmed && !losses.differences.empty())
-      return Error{SetUpCommand::view(losses, {}) + Refused::kNeedsYes};
+  Status take_steps(bool is_whole) {
     std::size_t taken = 0;
     const std::uint64_t until_us = node_.monotonic_us() + kWorkUs;
     for (const setup::Step& step : steps_) {
@@ -223,7 +242,9 @@ class SetUpRun {
         return Error{step.id.title() + ": " + done.error().message +
                      (taken == 0 ? "" : "; `diff` shows what is still to do")};
       }
-      taken += step.changes();
+      if (!step.changes()) continue;
+      const Difference& effect = answer_.differences[taken++];
+      (step.id.holds_messages() ? effects_ : uncommitted_).push_back(effect);
     }
     answer_.differences.resize(taken);
     if (const Status stored = commit(); !stored) return stored;
@@ -251,7 +272,10 @@ class SetUpRun {
   }
 
   Status commit() {
-    return changes_.empty() ? Status() : calls_.commit(std::exchange(changes_, {}));
+    const Status done = changes_.empty() ? Status() : calls_.commit(std::exchange(changes_, {}));
+    if (done) effects_.insert(effects_.end(), uncommitted_.begin(), uncommitted_.end());
+    uncommitted_.clear();
+    return done;
   }
 
   /// Waits until all nodes obey the limits, sinks and bridges that were committed.
@@ -309,10 +333,13 @@ class SetUpRun {
 
   const Node& node_;
   BlockingCalls& calls_;
+  const Consent consent_;
   Declared declared_;
   setup::Present present_;
   std::vector<setup::Step> steps_;
   records::Changes changes_;
+  std::vector<Difference> uncommitted_;  // the effects of `changes_`
+  std::vector<Difference> effects_;
   Differences answer_;
   std::uint64_t barred_ = 0;
   std::uint64_t planned_us_ = 0;
@@ -322,12 +349,21 @@ class SetUpRun {
 
 }  // namespace
 
+Difference effect_of(const setup::Step& step) {
+  const char* action = !step.before ? "add" : step.after ? "change" : "delete";
+  return {std::string(step.id.section()), step.id.tenant, step.id.name, action, step.lines()};
+}
+
 Answer run_set_up(const Question& command, const Node& node, BlockingCalls& calls) {
-  Result<Answer> answer = Error{"this is no command about the set-up"};
+  SetUpRun run(node, calls, command.consent);
+  Result<Answer> outcome = Error{"this is no command about the set-up"};
+  if (const auto* trial = command.get_if<TryStep>()) outcome = run.run(*trial);
   with_operation(command, [&]<class Q>(const Q& one) {
-    if constexpr (Q::kInfo.handler.way == Handler::set_up) answer = SetUpRun(node, calls).run(one);
+    if constexpr (Q::kInfo.handler.way == Handler::set_up) outcome = run.run(one);
   });
-  return answer ? std::move(*answer) : Refused{answer.error().message};
+  Answer answer = outcome ? std::move(*outcome) : Refused{outcome.error().message};
+  answer.effects = std::make_shared<std::vector<Difference>>(run.effects());
+  return answer;
 }
 
 Status check_is_tenants_own(const Question& command, const Node& node) {

@@ -4,10 +4,15 @@
 
 #include "mqtt/admin/blocking_calls.h"
 #include "mqtt/admin/node.h"
+#include "mqtt/admin/operations/plan.h"
+#include "mqtt/setup/plan.h"
 
 namespace skald::admin {
 
-/// Blocks for some seconds at most. Run only one at a time on a node.
+/// Without its loss.
+Difference effect_of(const setup::Step& step);
+
+/// Blocks for some seconds at most. Run only one at a time on a node. It also answers TryStep.
 Answer run_set_up(const Question& command, const Node& node, BlockingCalls& calls);
 
 /// Fails if the command would change a queue or stream that a file or `apply` has defined. Those

@@ -100,13 +100,20 @@ Answer list_limits(const ListLimits& question, const Node& node) {
   return found;
 }
 
-Status check_limit(const SetLimit& command, const Node& node) {
-  if (Status known = check_tenant_may_exist(command.tenant, node); !known) return known;
+Result<LimitChange> change_of(const SetLimit& command, const Node& node) {
+  if (Status known = check_tenant_may_exist(command.tenant, node); !known) return known.error();
   const Result<TenantKey> limit = tenant::find_limit(command.name);
   if (!limit) return limit.error();
-  if (command.value.empty()) return {};
-  const Result<std::int64_t> value = tenant::limit_value(*limit, command.value);
-  return value ? Status() : Status(value.error());
+  const auto options = node.rules()->options;
+  const auto value_in = [&](const std::vector<TenantOptions>& tenants) {
+    return settings_of(by_name(tenants), command.tenant).get(*limit);
+  };
+  const Result<std::int64_t> value = command.value.empty()
+                                         ? value_in(options->tenants)
+                                         : tenant::limit_value(*limit, command.value);
+  if (!value) return value.error();
+  const tenant::Changes changes = tenant::changes_in(node.records()->all(records::Kind::limit));
+  return LimitChange{*limit, value_in(tenant::with_changes(options->tenants, changes)), *value};
 }
 
 }  // namespace skald::admin

@@ -17,7 +17,12 @@ std::function<session::Limits(const std::string&)> session_limits(const Node& no
 /// Lists the limits and their usage. The answer is an Limits or an Refused.
 Answer list_limits(const ListLimits& question, const Node& node);
 
-/// Checks that the tenant may exist, and that the limit's name and value are valid.
-Status check_limit(const SetLimit& command, const Node& node);
+struct LimitChange {
+  config::TenantKey key{};
+  std::int64_t before = 0;
+  std::int64_t after = 0;
+};
+/// Fails unless the tenant may exist, and the limit's name and value are valid.
+Result<LimitChange> change_of(const SetLimit& command, const Node& node);
 
 }  // namespace skald::admin

@@ -10,6 +10,7 @@
 #include "mqtt/admin/operations/overview.h"
 #include "mqtt/mosquitto/dynamic_security.h"
 #include "tools/skald/ctl.h"
+#include "tools/skald/set_up.h"
 
 namespace skald::tools {
 
@@ -51,18 +52,37 @@ Result<std::string> read_user_lines(const std::string& file, const admin::Import
   return lines;
 }
 
-Status import_users(std::string_view lines, admin::ImportUsers model, const AskFunction& ask,
-                    const std::function<void(const admin::Saved&)>& saved) {
+/// Gives `batch` the next of `lines`, and takes them from there. Returns false if there are none.
+static bool next_batch(std::string_view& lines, admin::ImportUsers& batch) {
   // Keep each batch small, because it goes into the Raft log, and each node holds the last thousand
   // log entries in memory.
   constexpr std::size_t kPieceBytes = 10 << 10;
-  while (!lines.empty()) {
-    std::size_t size = 0;
-    std::uint64_t count = 0;
-    for (; size < std::min(lines.size(), kPieceBytes) && count < admin::kRowsMax; ++count) {
-      size = std::min(lines.find('\n', size), lines.size() - 1) + 1;
-    }
-    model.lines = lines.substr(0, size);
+  std::size_t size = 0;
+  for (std::uint64_t count = 0;
+       size < std::min(lines.size(), kPieceBytes) && count < admin::kRowsMax; ++count) {
+    size = std::min(lines.find('\n', size), lines.size() - 1) + 1;
+  }
+  batch.first_line += std::ranges::count(batch.lines, '\n');
+  batch.lines = lines.substr(0, size);
+  lines.remove_prefix(size);
+  return size > 0;
+}
+
+Result<admin::Differences> plan_import(std::string_view lines, admin::ImportUsers model,
+                                       Invocation call) {
+  admin::Differences all;
+  while (next_batch(lines, model)) {
+    const auto part = admin::expect<admin::Differences>(ask_with_consent(model, call));
+    if (!part) return part;
+    all.differences.insert(all.differences.end(), part->differences.begin(),
+                           part->differences.end());
+  }
+  return all;
+}
+
+Status import_users(std::string_view lines, admin::ImportUsers model, const AskFunction& ask,
+                    const std::function<void(const admin::Saved&)>& saved) {
+  while (next_batch(lines, model)) {
     const auto answer = admin::expect<admin::Saved>(ask(model));
     if (!answer) {
       return Error{answer.error().message + "\nThe first " + std::to_string(model.first_line - 1) +
@@ -73,8 +93,6 @@ Status import_users(std::string_view lines, admin::ImportUsers model, const AskF
                    config::escaped(name).c_str());
     }
     saved(*answer);
-    lines.remove_prefix(size);
-    model.first_line += count;
   }
   return {};
 }

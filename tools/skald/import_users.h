@@ -16,6 +16,10 @@ namespace skald::tools {
 Result<std::string> read_user_lines(const std::string& file, const admin::ImportUsers& model,
                                     const auth::EmqxOptions& emqx);
 
+/// The effects that import_users() would have. Requires: `call` is a dry run.
+Result<admin::Differences> plan_import(std::string_view lines, admin::ImportUsers model,
+                                       Invocation call);
+
 /// Imports the users in `lines` in batches. Each request is a copy of `model` with one batch of
 /// lines, and `saved` is called with each answer. Stops at the first batch that fails; the error
 /// says how many lines were imported.

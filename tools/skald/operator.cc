@@ -60,7 +60,6 @@ struct Command {
   std::string node_word{};
   std::string range_word{};
   admin::RangeInfo range{};  // the range that `range_word` names
-  bool yes = false;
   bool reset = false;
   bool rates = false;
   bool no_wait = false;
@@ -144,14 +143,6 @@ Status find_ids(Command& command, const admin::ClusterStatus& status) {
   return {};
 }
 
-/// Asks only at a terminal, so that scripts need no --yes.
-Status confirm_single_copy(const Command& command) {
-  if (isatty(STDIN_FILENO) == 0) return {};
-  return confirm(
-      command.yes,
-      "This leaves one copy of the data that votes. If it is lost, so are the latest writes.\n");
-}
-
 // add_words() declares a command's extra arguments, and perform() runs the command. By default
 // there are no extra arguments, and the question is sent and its answer printed. The
 // overloads below handle the exceptions.
@@ -208,22 +199,21 @@ void add_words(Command& command, admin::Scrub&) {
 }
 
 int perform(const Command& command, admin::Scrub& scrub, const Invocation& call) {
-  return command.no_wait ? call.show(scrub) : scrub_and_wait(call);
+  return command.no_wait || call.consent.dry_run ? call.show(scrub) : scrub_and_wait(call);
 }
 
 void add_words(Command& command, admin::RemoveNode&) {
   command.line.add_flag("--no-wait", command.no_wait, "return before the replicas have moved");
-  command.line.add_flag("--yes", command.yes, "do not ask for confirmation");
 }
 
 int perform(const Command& command, admin::RemoveNode& remove, const Invocation& call) {
-  const auto stays = [](const admin::NodeInfo& node) { return !node.edge && !node.leaves; };
-  if (std::ranges::count_if(call.status.nodes, stays) == 3 &&
-      stays(*std::ranges::find(call.status.nodes, remove.node, &admin::NodeInfo::id))) {
-    if (const Status sure = confirm_single_copy(command); !sure)
-      return call.fail(sure.error().message);
-  }
-  return command.no_wait ? call.show(remove) : remove_and_wait(call, remove.node);
+  const auto go_on = [&](const Invocation& sure) {
+    return command.no_wait || sure.consent.dry_run ? sure.show(remove)
+                                                   : remove_and_wait(sure, remove.node);
+  };
+  if (std::ranges::find(call.status.nodes, remove.node, &admin::NodeInfo::id)->leaves)
+    return go_on(call);
+  return after_asking(Asks::at_terminal_for_loss, remove, call, go_on);
 }
 
 int perform(const Command& command, admin::TransferLeader& transfer, const Invocation& call) {
@@ -244,31 +234,21 @@ int perform(const Command& command, admin::SplitRange&, const Invocation& call) 
 }
 
 void add_words(Command& command, admin::TuneBalancer&) {
-  command.line.add_flag("--yes", command.yes, "do not ask for confirmation");
   command.line.add_flag("--reset", command.reset, "return to the configured value")
       ->needs("setting")
       ->excludes("value");
 }
 
 int perform(const Command& command, admin::TuneBalancer& tune, const Invocation& call) {
-  if (tune.setting == "voter_count" && tune.value == "1") {
-    if (const Status sure = confirm_single_copy(command); !sure)
-      return call.fail(sure.error().message);
-  }
-  if (tune.setting.empty() || !tune.value.empty() || command.reset) return call.show(tune);
-  return call.fail("a value is missing; use --reset to return to the configured one");
+  if (!tune.setting.empty() && tune.value.empty() && !command.reset)
+    return call.fail("a value is missing; use --reset to return to the configured one");
+  if (tune.setting != "voter_count") return call.show(tune);
+  return after_asking(Asks::at_terminal_for_loss, tune, call,
+                      [&](const Invocation& sure) { return sure.show(tune); });
 }
 
-void add_words(Command& command, admin::RecoverRange&) {
-  command.line.add_flag("--yes", command.yes, "do not ask for confirmation");
-}
-
-int perform(const Command& command, admin::RecoverRange&, const Invocation& call) {
-  return recover_ranges(command.yes, call);
-}
-
-void add_words(Command& command, admin::SkipEntry&) {
-  command.line.add_flag("--yes", command.yes, "do not ask for confirmation");
+int perform(const Command&, admin::RecoverRange&, const Invocation& call) {
+  return recover_ranges(call);
 }
 
 int perform(const Command& command, admin::SkipEntry&, const Invocation& call) {
@@ -285,7 +265,8 @@ int perform(const Command& command, admin::SkipEntry&, const Invocation& call) {
       "\nIt can continue without that entry. What is lost: the change that the entry holds.\n"
       "A later release may be able to apply it.\n";
   if (!others.empty()) what += "Do the same on the other nodes with a copy:" + others + "\n";
-  if (const Status sure = confirm(command.yes, what); !sure) return call.fail(sure.error().message);
+  if (const Status sure = confirm(call.consent, what); !sure)
+    return call.fail(sure.error().message);
   return call.show(admin::SkipEntry{range.store, range.id, range.applied + 1});
 }
 
@@ -371,16 +352,9 @@ concept DropsMessages = std::is_same_v<Question, admin::PurgeQueue> ||
     std::is_same_v<Question, admin::PurgeStream> || std::is_same_v<Question, admin::DeleteStream>;
 
 template <DropsMessages Question>
-void add_words(Command& command, Question&) {
-  command.line.add_flag("--yes", command.yes, "do not ask for confirmation");
-}
-
-template <DropsMessages Question>
-int perform(const Command& command, Question& question, const Invocation& call) {
-  if (command.yes) return call.show(question);
-  const Status sure = confirm(
-      command.yes, "The messages in " + config::escaped(question.name) + " will be lost.\n");
-  return sure ? call.show(question) : call.fail(sure.error().message);
+int perform(const Command&, Question& question, const Invocation& call) {
+  return after_asking(Asks::always, question, call,
+                      [&](const Invocation& sure) { return sure.show(question); });
 }
 
 void add_words(Command& command, admin::ShowHistory&) {
@@ -414,68 +388,57 @@ int perform(const Command& command, admin::ShowHistory& history, const Invocatio
   }
 }
 
-/// `besides` tells what else will be lost.
 template <class Question>
-Status count_and_confirm(const Command& command, Question trial, const Invocation& call,
-                         const char* besides = "") {
-  if (command.yes || std::exchange(trial.dry_run, true)) return {};
-  const auto found = call.ask_to_the_end(trial);
-  if (!found) return found.error();
-  return confirm(command.yes, "This " + Question::view(*found, call.status) + besides);
-}
-
-template <class Question>
-int delete_in_bulk(const Command& command, const Question& question, const Invocation& call) {
-  if (const Status sure = count_and_confirm(command, question, call); !sure)
-    return call.fail(sure.error().message);
+int delete_in_bulk(const Question& question, const Invocation& call) {
+  if (Question trial = question; !call.consent.yes && !std::exchange(trial.dry_run, true)) {
+    const auto found = call.ask_to_the_end(trial);
+    const Status sure =
+        found ? confirm_at_terminal("This " + Question::view(*found, call.status)) : found.error();
+    if (!sure) return call.fail(sure.error().message);
+  }
   const auto done = call.ask_to_the_end(question);
   if (!done) return call.fail(done.error().message);
   return print(call.json ? admin::json_of(admin::Answer(*done))
                          : Question::view(*done, call.status));
 }
 
-void add_words(Command& command, admin::BulkDeletion&) {
-  command.line.add_flag("--yes", command.yes, "do not ask for confirmation");
-}
-
 void add_words(Command& command, admin::EndSession&) {
   command.line.description("end one session, or all that meet the conditions");
   CLI::Option* const id = command.line.get_option("client")->required(false);
   for (const admin::Parameter& one : command.sessions.parameters()) {
-    if (one.word.empty()) continue;
+    if (one.word.empty() || one.word == "--dry-run") continue;
     add_parameter(command, one);
     id->excludes(std::string(one.word));
   }
-  add_words(command, command.sessions);
 }
 
 int perform(const Command& command, admin::EndSession& end, const Invocation& call) {
   if (command.line.count("client") > 0) return call.show(end);
   admin::EndSessions sessions = command.sessions;
   sessions.tenant = end.name.tenant;
-  if (sessions.has_condition()) return delete_in_bulk(command, sessions, call);
+  sessions.dry_run = call.consent.dry_run;
+  if (sessions.has_condition()) return delete_in_bulk(sessions, call);
   return call.fail("name a client id, or use --prefix, --user, --tenant or --offline");
 }
 
 /// One topic is cleared by an empty retained message, which its subscribers get.
-int perform(const Command& command, admin::ClearRetained& clear, const Invocation& call) {
+int perform(const Command&, admin::ClearRetained& clear, const Invocation& call) {
   if (clear.dry_run || !clear.older.empty() ||
       clear.filter.find_first_of("+#") != std::string::npos)
-    return delete_in_bulk(command, clear, call);
+    return delete_in_bulk(clear, call);
   return call.show(admin::Publish{clear.tenant, {.topic = clear.filter, .retain = true}});
 }
 
-int perform(const Command& command, admin::PurgeTenant& purge, const Invocation& call) {
-  return delete_in_bulk(command, purge, call);
+int perform(const Command&, admin::PurgeTenant& purge, const Invocation& call) {
+  return delete_in_bulk(purge, call);
 }
 
 void add_words(Command& command, admin::EraseData&) {
-  command.line.add_flag("--yes", command.yes, "do not ask for confirmation");
   command.line.add_flag("--no-wait", command.no_wait, "return before the files are rewritten");
 }
 
 int perform(const Command& command, admin::EraseData& erase, const Invocation& call) {
-  return erase_data(erase, command.yes, !command.no_wait, call);
+  return erase_data(erase, call.consent.yes, !command.no_wait, call);
 }
 
 void add_words(Command& command, admin::SendMessage&) {
@@ -522,19 +485,12 @@ int perform(const Command& command, admin::CancelMessage& cancel, const Invocati
 
 void add_words(Command& command, admin::DeleteTenant&) {
   command.line.add_flag("--no-wait", command.no_wait, "return before the files are rewritten");
-  command.line.add_flag("--yes", command.yes, "do not ask for confirmation");
 }
 
-/// Asks only at a terminal, so that scripts need no --yes. Waits for the purge, so that
-/// `tenant add` can follow.
-int perform(const Command& command, admin::DeleteTenant& tenant, const Invocation& call) {
-  if (isatty(STDIN_FILENO) != 0) {
-    const Status sure = count_and_confirm(
-        command, admin::PurgeTenant{{tenant.name}}, call,
-        "The tenant itself is deleted, with its queues, tokens, bans and limits.\n");
-    if (!sure) return call.fail(sure.error().message);
-  }
-  if (const int code = call.show(tenant); code != 0) return code;
+/// Waits for the purge, so that `tenant add` can follow.
+int delete_tenant(const Command& command, const admin::DeleteTenant& tenant,
+                  const Invocation& call) {
+  if (const int code = call.show(tenant); code != 0 || call.consent.dry_run) return code;
   std::fflush(stdout);
   admin::ListTenants list;
   list.prefix = tenant.name;
@@ -550,6 +506,11 @@ int perform(const Command& command, admin::DeleteTenant& tenant, const Invocatio
       return command.no_wait ? 0 : wait_for_rewrites(call);
     if (polls % 25 == 0) std::fputs("still purging; that goes on if you stop waiting\n", stderr);
   }
+}
+
+int perform(const Command& command, admin::DeleteTenant& tenant, const Invocation& call) {
+  return after_asking(Asks::at_terminal, tenant, call,
+                      [&](const Invocation& sure) { return delete_tenant(command, tenant, sure); });
 }
 
 void add_words(Command& command, admin::ReadTrace& trace) {
@@ -625,6 +586,11 @@ void add_words(Command& command, admin::ImportUsers&) {
 int perform(const Command& command, admin::ImportUsers& model, const Invocation& call) {
   const Result<std::string> lines = read_user_lines(command.file, model, command.emqx);
   if (!lines) return call.fail(lines.error().message);
+  if (call.consent.dry_run) {
+    const Result<admin::Differences> plan = plan_import(*lines, model, call);
+    if (!plan) return call.fail(command.file + ": " + plan.error().message);
+    return print(call.json ? admin::json_of(admin::Answer(*plan)) : plan->text());
+  }
   admin::Saved all{command.file + " is imported"};
   const Status done = import_users(*lines, model, call.ask, [&](const admin::Saved& saved) {
     for (const admin::SecretMade& one : saved.secrets) {
@@ -679,7 +645,8 @@ void add_command(CLI::App& to, const admin::Descriptor& descriptor, OperatorArgu
   admin::with_operation(command->question, [&](auto& one) {
     if constexpr (requires { add_words(*command, one); }) add_words(*command, one);
   });
-  const auto run = [command](const Invocation& call) {
+  const auto run = [command](Invocation call) {
+    call.consent = command->question.consent;
     const Status found = find_ids(*command, call.status);
     if (!found) return call.fail(found.error().message);
     std::optional<int> exit_code;
@@ -712,7 +679,8 @@ void add_shorthands(CLI::App& to, OperatorArguments& arguments) {
 }  // namespace
 
 int Invocation::show(admin::Question question) const {
-  const Result<admin::Answer> answer = ask_with_consent(question, *this);
+  Invocation call = *this;
+  const Result<admin::Answer> answer = ask_with_consent(question, call);
   if (!answer) return fail(answer.error().message);
   if (const auto* refused = answer->get_if<admin::Refused>()) return fail(refused->reason);
   return print(json ? admin::json_of(*answer)

@@ -21,8 +21,12 @@ struct Invocation {
   std::string program;  ///< prefix of error messages
   bool json = false;
   admin::ClusterStatus status{};  ///< the cluster's status, used to name nodes and ranges
+  admin::Consent consent{};       ///< from the command line
 
-  /// Sends the question to the node, and prints the answer.
+  /// False for a node of release 1.2, which would ignore a dry run, and carry the command out.
+  bool node_makes_plans() const { return status.supported_level >= 4; }
+
+  /// Sends the question to the node with `consent`, and prints the answer.
   int show(admin::Question question) const;
   int fail(const std::string& reason) const;
   /// Repeats a bulk deletion until it is complete. Its progress goes to standard error.

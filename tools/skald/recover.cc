@@ -28,7 +28,7 @@ void await_voters(const std::vector<admin::RecoverRange>& recovered, const Invoc
 
 }  // namespace
 
-int recover_ranges(bool yes, const Invocation& call) {
+int recover_ranges(const Invocation& call) {
   const admin::ClusterStatus& status = call.status;
   if (admin::is_losing_quorum(status)) {
     return call.fail("nodes have only just gone, and may come back; try again in 3 s");
@@ -51,7 +51,7 @@ int recover_ranges(bool yes, const Invocation& call) {
   if (chosen.empty())
     return call.fail("these ranges are already recovered, or no copy of them is left");
   const Status sure = confirm(
-      yes,
+      call.consent,
       admin::ranges_text(lost) + "\n" + admin::nodes_text(status) +
           "\nMost voters of these ranges are gone. Each range can continue from its most complete "
           "copy\n"
@@ -66,7 +66,7 @@ int recover_ranges(bool yes, const Invocation& call) {
   if (!sure) return call.fail(sure.error().message);
   int code = 0;
   for (const admin::RecoverRange& one : chosen) code |= call.show(one);
-  if (code == 0) await_voters(chosen, call);
+  if (code == 0 && !call.consent.dry_run) await_voters(chosen, call);
   return code;
 }
 

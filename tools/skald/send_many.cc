@@ -27,6 +27,7 @@ Result<typename Question::Answer> ask_patiently(const Question& question, const 
 /// Asks for all pages, with a part of `list` in each, and then shows the receipts.
 int page_through(auto command, const std::set<std::string>& list, const Invocation& call) {
   constexpr std::size_t kListBytes = 16 << 10;
+  if (call.consent.dry_run) return call.show(command);
   admin::SentToMany all{.more = true};
   while (all.more) {
     command.clients.clear();

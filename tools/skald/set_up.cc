@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
 
 #include "config/file.h"
@@ -17,6 +18,18 @@ Status read_set_up(admin::DiffSetUp& command) {
   return {};
 }
 
+Result<admin::Differences> plan_of(admin::Question command, const Invocation& call) {
+  command.consent = {.dry_run = true};
+  return admin::expect<admin::Differences>(call.ask(std::move(command)));
+}
+
+/// Leaves the consent to the plan in `call`.
+Status consent_to(const admin::Differences& plan, Invocation& call) {
+  if (Status sure = confirm_at_terminal(config::escaped_lines(plan.text())); !sure) return sure;
+  call.consent = {.yes = true, .plan = plan.id};
+  return {};
+}
+
 }  // namespace
 
 Status confirm_at_terminal(const std::string& what) {
@@ -29,17 +42,46 @@ Status confirm_at_terminal(const std::string& what) {
   return is_yes ? Status{} : Status(Error{"nothing was done"});
 }
 
-Result<admin::Answer> ask_with_consent(admin::Question& question, const Invocation& call) {
+Result<admin::Answer> ask_with_consent(admin::Question question, Invocation& call) {
+  if (admin::descriptor_of(question).planned_by == admin::PlannedBy::nobody)
+    return call.ask(question);
+  if (call.node_makes_plans()) {
+    question.consent = call.consent;
+  } else if (call.consent.dry_run) {
+    return Error{"the release of that node has no dry run of this; ask an upgraded node"};
+  }
   Result<admin::Answer> answer = call.ask(question);
   const auto* refused = answer ? answer->get_if<admin::Refused>() : nullptr;
   if (refused == nullptr || !refused->reason.ends_with(admin::Refused::kNeedsYes)) return answer;
-  const std::string losses = refused->reason.substr(0, refused->reason.rfind('\n') + 1);
-  if (const Status sure = confirm_at_terminal(config::escaped_lines(losses)); !sure)
-    return sure.error();
-  for (const admin::Parameter& one : admin::descriptor_of(question).parameters(question)) {
-    if (one.word == "--yes") one.field().flag() = true;
+  if (call.node_makes_plans() && isatty(STDIN_FILENO) != 0) {
+    const Result<admin::Differences> plan = plan_of(question, call);
+    if (const Status sure = plan ? consent_to(*plan, call) : plan.error(); !sure)
+      return sure.error();
+  } else if (!call.consent.yes) {
+    const std::string losses = refused->reason.substr(0, refused->reason.rfind('\n') + 1);
+    if (const Status sure = confirm_at_terminal(config::escaped_lines(losses)); !sure)
+      return sure.error();
+    call.consent.yes = true;
   }
+  question.consent = call.consent;
   return call.ask(question);
+}
+
+int after_asking(Asks asks, const admin::Question& command, Invocation call,
+                 const std::function<int(const Invocation&)>& go_on) {
+  if (call.consent.yes || call.consent.dry_run || (asks != Asks::always && !isatty(STDIN_FILENO)))
+    return go_on(call);
+  if (!call.node_makes_plans()) {
+    const Status sure = confirm_at_terminal("The release of that node cannot tell what is lost.\n");
+    return sure ? go_on(call) : call.fail(sure.error().message);
+  }
+  const Result<admin::Differences> plan = plan_of(command, call);
+  if (!plan) return call.fail(plan.error().message);
+  const auto loses = [](const admin::Difference& one) { return !one.loss.empty(); };
+  if (asks == Asks::at_terminal_for_loss && std::ranges::none_of(plan->differences, loses))
+    return go_on(call);
+  const Status sure = consent_to(*plan, call);
+  return sure ? go_on(call) : call.fail(sure.error().message);
 }
 
 Result<admin::Differences> ask_about_file(admin::DiffSetUp diff, const Invocation& call) {
@@ -47,12 +89,12 @@ Result<admin::Differences> ask_about_file(admin::DiffSetUp diff, const Invocatio
   return admin::expect<admin::Differences>(call.ask(diff));
 }
 
-Result<admin::Differences> ask_about_file(admin::ApplySetUp apply, const Invocation& call) {
+Result<admin::Differences> ask_about_file(admin::ApplySetUp apply, Invocation call) {
   if (const Status read = read_set_up(apply); !read) return read.error();
   admin::Differences all;
-  for (admin::Question question = apply;;) {
-    const auto part = admin::expect<admin::Differences>(ask_with_consent(question, call));
-    if (!part) return part;
+  for (;; call.consent.plan.clear()) {  // the rest has another plan
+    const auto part = admin::expect<admin::Differences>(ask_with_consent(apply, call));
+    if (!part || call.consent.dry_run) return part;
     all.differences.insert(all.differences.end(), part->differences.begin(),
                            part->differences.end());
     all.notes = part->notes;

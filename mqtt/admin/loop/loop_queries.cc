@@ -13,6 +13,7 @@
 #include "mqtt/admin/operations/catalog.h"
 #include "mqtt/admin/operations/message_row.h"
 #include "mqtt/admin/operations/trace_marks.h"
+#include "mqtt/admin/planning.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/connections/connections.h"
 #include "mqtt/broker/direct/fleet_commands.h"
@@ -538,7 +539,24 @@ bool LoopQueries::call_receipts(const Question& command, const std::function<voi
   return true;
 }
 
+void LoopQueries::describe_declared(const setup::Id& id, std::function<void(Answer)> done) {
+  const auto described = [done](config::Options alone, std::uint64_t version) {
+    DefinitionList found;
+    if (version == 0) return done(std::move(found));
+    for (const auto& [one, definition] : config::definitions_of(std::move(alone))) {
+      found.definitions.push_back({std::string(one.section()), one.name});
+      for (const auto& [key, value] : definition)
+        found.definitions.back().keys.push_back({key, value});
+    }
+    done(std::move(found));
+  };
+  id.kind == setup::Kind::queue
+      ? broker_.declared_queues().describe(id.tenant, id.name, described)
+      : broker_.declared_streams().describe(id.tenant, id.name, described);
+}
+
 void LoopQueries::execute(const Question& command, std::function<void(Answer)> done) {
+  if (const auto* one = command.get_if<DescribeDeclared>()) return describe_declared(one->id, done);
   if (const auto* may = command.get_if<ExplainPermission>()) return done(explain(*may));
   if (const auto* past = command.get_if<ShowHistory>()) return read_history(*past, done);
   if (const auto* chart = command.get_if<ShowChart>()) return read_chart(*chart, done);
@@ -550,23 +568,24 @@ void LoopQueries::execute(const Question& command, std::function<void(Answer)> d
   const auto told = [done = std::move(done)](const Result<std::string>& result) {
     result ? done(Done{*result}) : done(Refused{result.error().message});
   };
+  const bool only_checks = command.consent.dry_run;
   broker::DeclaredStreams& streams = broker_.declared_streams();
   if (const auto* add = command.get_if<AddStream>()) {
     const Status known = check_tenant_may_exist(add->tenant, node_);
-    return known ? streams.add(add->options(), told) : told(known.error());
+    return known ? streams.add(add->options(), told, only_checks) : told(known.error());
   }
   if (const auto* set = command.get_if<SetStream>())
-    return streams.command(set->tenant, set->name, *set->change(), told);
+    return streams.command(set->tenant, set->name, *set->change(), told, only_checks);
   if (const auto* purge = command.get_if<PurgeStream>())
-    return streams.command(purge->tenant, purge->name, stream::Purge{}, told);
+    return streams.command(purge->tenant, purge->name, stream::Purge{}, told, only_checks);
   if (const auto* gone = command.get_if<DeleteStream>())
-    return streams.command(gone->tenant, gone->name, stream::Delete{}, told);
+    return streams.command(gone->tenant, gone->name, stream::Delete{}, told, only_checks);
   broker::DeclaredQueues& queues = broker_.declared_queues();
   if (const auto* purge = command.get_if<PurgeQueue>()) {
-    return queues.command(purge->tenant, purge->name, queue::Purge{}, told);
+    return queues.command(purge->tenant, purge->name, queue::Purge{}, told, only_checks);
   }
   if (const auto* requeue = command.get_if<Requeue>()) {
-    return queues.command(requeue->tenant, requeue->name, queue::MoveBack{}, told);
+    return queues.command(requeue->tenant, requeue->name, queue::MoveBack{}, told, only_checks);
   }
   using To = queue::Remove::To;
   for (const auto& [one, to] : std::initializer_list<std::pair<const OneMessage*, To>>{
@@ -574,14 +593,16 @@ void LoopQueries::execute(const Question& command, std::function<void(Answer)> d
            {command.get_if<MakeDeadLetter>(), To::dead_letters},
            {command.get_if<MoveMessageBack>(), To::origin}}) {
     if (one != nullptr)
-      return queues.command(one->tenant, one->name, queue::Remove{one->number - 1, to}, told);
+      return queues.command(one->tenant, one->name, queue::Remove{one->number - 1, to}, told,
+                            only_checks);
   }
   if (const auto* undeclare = command.get_if<UndeclareQueue>()) {
-    return queues.command(undeclare->tenant, undeclare->name, queue::Undeclare{}, told);
+    return queues.command(undeclare->tenant, undeclare->name, queue::Undeclare{}, told,
+                          only_checks);
   }
   const auto& declare = command.get<DeclareQueue>();
   const Status known = check_tenant_may_exist(declare.tenant, node_);
-  known ? queues.declare(options_of(declare), told) : told(known.error());
+  known ? queues.declare(options_of(declare), told, only_checks) : told(known.error());
 }
 
 void LoopQueries::query(const PartWanted& wanted, const std::function<void(Part)>& done) {

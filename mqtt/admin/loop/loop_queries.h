@@ -33,7 +33,7 @@ class LoopQueries {
   void query(const PartWanted& wanted, const std::function<void(Part)>& done);
   /// Carries out an operator's `may`, `history`, or a command on a queue, stream or receipt. The
   /// first loop handles these (Handler::first_loop). `done` may be called before execute()
-  /// returns.
+  /// returns. A dry run on a queue or stream is only checked.
   void execute(const Question& command, std::function<void(Answer)> done);
 
  private:
@@ -45,6 +45,7 @@ class LoopQueries {
   bool call_fleet(const Question& command, const std::function<void(Answer)>& done);
   void read_chart(const ShowChart& question, std::function<void(Answer)> done);
   bool call_receipts(const Question& command, const std::function<void(Answer)>& done);
+  void describe_declared(const setup::Id& id, std::function<void(Answer)> done);
   ClientInfo describe(const broker::Connection& connection) const;
 
   /// Specialised for each question that the loops answer (Handler::loops).

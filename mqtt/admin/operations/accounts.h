@@ -11,6 +11,7 @@
 #include "config/base/release.h"
 #include "config/base/wall_time.h"
 #include "config/options.h"
+#include "mqtt/admin/operations/plan.h"
 #include "mqtt/admin/operations/users.h"
 #include "mqtt/auth/directory.h"
 #include "mqtt/records/command.h"
@@ -36,6 +37,9 @@ std::optional<Answer> list_accounts(const Question& question, const Accounts& ac
 /// committed. A refused command produces no changes.
 /// Requires: any password in the command has been replaced by its hash.
 Answer edit_accounts(const Question& command, const Accounts& accounts, records::Changes& changes);
+
+/// The effects of such changes on users, roles, tenants, tokens and bans, without their losses.
+Differences plan_of(const records::Changes& changes, const Accounts& accounts);
 
 /// Returns the command's user fields if they contain a clear-text password; otherwise null.
 UserFields* with_password(Question& command);

@@ -131,7 +131,7 @@ Result<Answer> decode_answer(std::string_view bytes, const Question& question) {
     if (root.isRefused()) return Answer(Refused{std::string(wire::text(root.getRefused()))});
     if (root.isDone()) return Answer(Done{std::string(wire::text(root.getDone()))});
     KJ_REQUIRE(root.isRecord());
-    Answer answer = descriptor_of(question).answer;
+    Answer answer = question.consent.dry_run ? Differences{} : descriptor_of(question).answer;
     read_value(root.getRecord(), answer.record());
     return answer;
   });

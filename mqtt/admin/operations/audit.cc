@@ -15,6 +15,7 @@ static bool begins_backup(const Question& question) {
 }
 
 static std::optional<journal::Kind> kind_of(const Question& question) {
+  if (is_dry_run(question)) return std::nullopt;
   if (!messages_of(question).empty() || question.is<SendMessage>()) return journal::Kind::publish;
   if (const auto* peek = question.get_if<PeekQueue>(); peek != nullptr && peek->from == UINT64_MAX)
     return std::nullopt;  // it reads only the settings, as `declare` does
@@ -58,6 +59,7 @@ std::optional<Audit> audit_of(Question question) {
         return config::quoted(value->substr(0, kShownMax)) +
                (value->size() > kShownMax ? "..." : "");
       } else if constexpr (std::is_same_v<T, bool>) {
+        if (!*value && (one.word == "--dry-run" || one.word == "--yes")) return {};
         return *value ? "true" : "false";
       } else if constexpr (std::is_same_v<T, std::uint64_t>) {
         return std::to_string(*value);

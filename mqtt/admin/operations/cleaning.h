@@ -10,6 +10,7 @@
 #include "config/filters.h"
 #include "config/keys.h"
 #include "mqtt/admin/operations/operation.h"
+#include "mqtt/admin/operations/plan.h"
 #include "mqtt/admin/operations/units.h"
 #include "mqtt/admin/operations/views.h"
 #include "mqtt/auth/confinement.h"
@@ -58,18 +59,28 @@ struct BulkDeletion {
       std::initializer_list<std::pair<std::uint64_t, const char*>> counts) {
     std::string text;
     for (const auto& [count, noun] : counts) {
-      if (count > 0)
-        text += (text.empty() ? "" : ", ") + std::to_string(count) + " " + noun +
-                (count == 1 ? "" : "s");
+      if (count > 0) text += (text.empty() ? "" : ", ") + count_text(count, noun);
     }
     return text.empty() ? "nothing" : text;
   }
-  static std::string view(const Deleted& answer, const ClusterStatus&) {
-    return (answer.dry_run ? "would delete " : "deleted ") +
-           counts_text({{answer.sessions, "session"},
+  static std::string counts_text(const Deleted& answer) {
+    return counts_text({{answer.sessions, "session"},
                         {answer.messages, "queued message"},
-                        {answer.retained, "retained message"}}) +
+                        {answer.retained, "retained message"}});
+  }
+  static std::string view(const Deleted& answer, const ClusterStatus&) {
+    return (answer.dry_run ? "would delete " : "deleted ") + counts_text(answer) +
            " in the tenant " + answer.tenant + (answer.more ? " so far\n" : "\n");
+  }
+  /// A bulk effect names its conditions, those that are not empty, and not each message.
+  std::vector<Difference> effect_by(const char* action, const Values& conditions,
+                                    const std::string& counts, bool more) const {
+    Difference effect{"tenant", {}, tenant, action, {}, "erases " + counts};
+    if (more) effect.loss += " so far";
+    for (const auto& [key, value] : conditions) {
+      if (!value.empty()) effect.keys.push_back(key + " = " + config::quoted(value));
+    }
+    return {effect};
   }
 };
 
@@ -106,6 +117,10 @@ struct EndSessions : BulkDeletion {
     const Status age = check_age("offline", offline);
     return age ? take_tenant_from(user) : age;
   }
+  std::vector<Difference> effects(const Deleted& done) const {
+    return effect_by("end sessions of", {{"prefix", prefix}, {"user", user}, {"offline", offline}},
+                     counts_text(done), done.more);
+  }
 };
 
 struct ClearRetained : BulkDeletion {
@@ -131,6 +146,10 @@ struct ClearRetained : BulkDeletion {
     const Status age = check_age("older", older);
     return age ? check_tenant() : age;
   }
+  std::vector<Difference> effects(const Deleted& done) const {
+    return effect_by("clear retained messages of", {{"filter", filter}, {"older", older}},
+                     counts_text(done), done.more);
+  }
 };
 
 struct PurgeTenant : BulkDeletion {
@@ -144,6 +163,9 @@ struct PurgeTenant : BulkDeletion {
     return {{"name", &tenant, "name", "its name", kRequired}, dry_run_parameter()};
   }
   Status check() const { return check_tenant(); }
+  std::vector<Difference> effects(const Deleted& done) const {
+    return effect_by("purge", {}, counts_text(done), done.more);
+  }
 };
 
 }  // namespace skald::admin

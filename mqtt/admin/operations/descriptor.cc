@@ -36,6 +36,11 @@ void describe_answer(Descriptor& to) {
       }
     };
   }
+  if constexpr (requires { &Q::effects; }) {
+    to.effects = [](const Answer& any, const Question& question) {
+      return question.get<Q>().effects(any.get<A>());
+    };
+  }
   if constexpr (requires { &A::scope; }) {
     to.set_scope = [](Answer& any, Scope scope) { any.get<A>().scope = std::move(scope); };
   } else if constexpr (requires { &A::asked; }) {
@@ -67,12 +72,27 @@ Status confine_question([[maybe_unused]] Question& any,
   }
 }
 
+void add_consent(Consent& consent, PlannedBy planner, Parameters& all) {
+  if (planner == PlannedBy::nobody) return;
+  if (planner != PlannedBy::itself) {
+    all.push_back({"dry_run", &consent.dry_run, "--dry-run", "only show what it would do"});
+    all.push_back({"plan", &consent.plan, {}, "a dry run's `id`: refuse if that plan has changed"});
+  }
+  all.push_back({"yes", &consent.yes, "--yes", "do not ask, even if it loses something"});
+}
+
+template <class Q>
+Parameters parameters_of(Question& any) {
+  Parameters all;
+  if constexpr (!std::is_empty_v<Q>) all = any.get<Q>().parameters();
+  add_consent(any.consent, planned_by<Q>(), all);
+  return all;
+}
+
 /// Members are detected by name alone, so that one with a wrong signature fails to compile.
 template <class Q>
 Descriptor describe(const char* task) {
-  Descriptor made{Q::kInfo, task, Q{}, Done{}};
-  if constexpr (!std::is_empty_v<Q>)
-    made.parameters = [](Question& any) { return any.get<Q>().parameters(); };
+  Descriptor made{Q::kInfo, task, Q{}, Done{}, planned_by<Q>(), parameters_of<Q>};
   if constexpr (requires { &Q::check; })
     made.check = [](Question& any) { return any.get<Q>().check(); };
   if constexpr (requires { typename Q::Answer; }) describe_answer<Q>(made);
@@ -83,6 +103,7 @@ Descriptor describe(const char* task) {
 }  // namespace
 
 std::string Descriptor::text_of(const Answer& answer, const ClusterStatus& status) const {
+  if (const auto* plan = answer.get_if<Differences>()) return plan->text();
   return answer.is<Done>() ? answer.get<Done>().text + "\n" : view(answer, status);
 }
 
@@ -99,10 +120,6 @@ Parameter tenant_parameter(std::string& tenant, std::string_view word) {
 
 Parameter limit_parameter(std::uint64_t& limit) {
   return {"limit", &limit, "--limit", "rows to show, up to 1000", !kRequired, {}, {1, 1000}};
-}
-
-Parameter yes_parameter(bool& yes) {
-  return {"yes", &yes, "--yes", "also if it erases messages or closes clients"};
 }
 
 const std::vector<Descriptor>& descriptors() {
@@ -126,6 +143,14 @@ const Descriptor& descriptor_of(const Question& question) {
 const Descriptor* find_descriptor(std::string_view name) {
   const auto found = std::ranges::find(descriptors(), name, &Descriptor::name);
   return found == descriptors().end() ? nullptr : &*found;
+}
+
+bool is_dry_run(const Question& question) {
+  const Descriptor& descriptor = descriptor_of(question);
+  if (descriptor.planned_by != PlannedBy::itself) return question.consent.dry_run;
+  Question copy = question;
+  const Parameters all = descriptor.parameters(copy);
+  return std::ranges::find(all, "--dry-run", &Parameter::word)->field().flag();
 }
 
 Status prepare(Question& question) {

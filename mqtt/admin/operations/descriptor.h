@@ -9,15 +9,37 @@
 
 #include "mqtt/admin/operations/cluster_status.h"
 #include "mqtt/admin/operations/operation.h"
+#include "mqtt/admin/operations/plan.h"
 
 namespace skald::admin {
+
+struct DiffSetUp;
+
+/// Who makes the plan of an operation.
+enum class PlannedBy : std::uint8_t {
+  nobody,    ///< it changes nothing
+  planning,  ///< make_plan()
+  records,   ///< it follows from the changes of the records
+  set_up,    ///< run_set_up(), whose answer is a plan
+  itself,    ///< it counts in pages, and has effects()
+};
+
+template <class Q>
+constexpr PlannedBy planned_by() {
+  if (!Q::kInfo.is_command() || std::is_same_v<Q, DiffSetUp>) return PlannedBy::nobody;
+  if (requires { &Q::effects; }) return PlannedBy::itself;
+  if (Q::kInfo.handler.way == Handler::records) return PlannedBy::records;
+  return Q::kInfo.handler.way == Handler::set_up ? PlannedBy::set_up : PlannedBy::planning;
+}
 
 /// Its functions require values of the same types as `question` and `answer`.
 struct Descriptor : OperationInfo {
   const char* task;   ///< the title of its Task
   Question question;  ///< a question with default parameters
   Answer answer{};    ///< an empty answer
-  Parameters (*parameters)(Question&) = [](Question&) { return Parameters(); };
+  PlannedBy planned_by = PlannedBy::nobody;
+  /// With those of Consent, if it has a plan.
+  Parameters (*parameters)(Question&) = nullptr;
   Status (*check)(Question&) = [](Question&) { return Status(); };
   /// Restricts the question to `tenant`, or fails if it names another. Null if the operation is
   /// forbidden to a tenant's token.
@@ -27,10 +49,12 @@ struct Descriptor : OperationInfo {
   void (*finish)(Answer& whole, const Question&) = nullptr;
   /// Null if the answer does not say which nodes gave it.
   void (*set_scope)(Answer&, Scope) = nullptr;
+  /// Null unless it is planned by itself.
+  std::vector<Difference> (*effects)(const Answer&, const Question&) = nullptr;
   /// Null if the answer is Done, or is never shown; see text_of().
   std::string (*view)(const Answer&, const ClusterStatus&) = nullptr;
 
-  /// Formats the answer for people. It may also be Done.
+  /// Formats the answer for people. It may also be Done, or a plan.
   std::string text_of(const Answer& answer, const ClusterStatus& status) const;
 };
 
@@ -39,6 +63,9 @@ const std::vector<Descriptor>& descriptors();
 const Descriptor& descriptor_of(const Question& question);
 /// Returns null if no descriptor has this name.
 const Descriptor* find_descriptor(std::string_view name);
+
+/// True if the command is only to tell what it would do.
+bool is_dry_run(const Question& question);
 
 /// Gives empty parameters their defaults (Parameter::if_empty), and validates the question. The
 /// error is worded for the operator.

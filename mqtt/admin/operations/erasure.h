@@ -67,13 +67,23 @@ struct EraseData : BulkDeletion {
     if (clients_bytes > kClientsBytesMax) return Error{"one command takes 32 KiB of client ids"};
     return take_tenant_from(user);
   }
+  static std::string erased_text(const Erased& answer) {
+    return counts_text({{answer.sessions, "session"},
+                        {answer.messages, "queued message"},
+                        {answer.retained, "retained message"},
+                        {answer.stream_messages, "stream message"},
+                        {answer.receipts, "receipt"}});
+  }
+  std::vector<Difference> effects(const Erased& done) const {
+    auto all = effect_by("erase data of", {{"user", user}}, erased_text(done), done.more);
+    for (const std::string& one : done.clients)
+      all.back().keys.push_back("client = " + config::quoted(one));
+    for (const std::string& one : filters)
+      all.back().keys.push_back("filter = " + config::quoted(one));
+    return all;
+  }
   static std::string view(const Erased& answer, const ClusterStatus&) {
-    std::string text = (answer.dry_run ? "would erase " : "erased ") +
-                       counts_text({{answer.sessions, "session"},
-                                    {answer.messages, "queued message"},
-                                    {answer.retained, "retained message"},
-                                    {answer.stream_messages, "stream message"},
-                                    {answer.receipts, "receipt"}}) +
+    std::string text = (answer.dry_run ? "would erase " : "erased ") + erased_text(answer) +
                        " in the tenant " + answer.tenant;
     if (answer.more) return text + " so far\n";
     for (const std::string& one : answer.unsearched)

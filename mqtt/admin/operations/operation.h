@@ -14,6 +14,11 @@
 //                              changes the merged answer, only on the node that the operator asked
 //   static std::string view(const A&, const ClusterStatus&);   the answer as text for people
 //
+// A command also needs a plan (docs/internals/plans.md), or it does not compile. Mostly that is a
+// function in mqtt/admin/plans/. One that works in pages has its own parameter `dry_run`, and:
+//
+//   std::vector<Difference> effects(const A&) const;           what it has done so far
+//
 // The commands of `skald ctl` and `skald console`, the HTTP API with its OpenAPI document, the
 // messages between nodes and the Dispatcher's work all follow from that struct.
 #pragma once
@@ -60,8 +65,6 @@ inline constexpr bool kRequired = true;
 /// Parameters that several questions have.
 Parameter tenant_parameter(std::string& tenant, std::string_view word = "--tenant");
 Parameter limit_parameter(std::uint64_t& limit);
-/// See Refused::kNeedsYes.
-Parameter yes_parameter(bool& yes);
 
 /// The actors that answer a question.
 struct Handler {
@@ -122,7 +125,7 @@ struct OperationInfo {
 
   /// True if `skald ctl` and `skald console` offer this question as a command.
   bool is_typed() const { return !help.empty() && handler.way != Handler::stream; }
-  bool is_command() const {
+  constexpr bool is_command() const {
     return role == config::Role::operate || (role && config::has_topics(*role));
   }
   std::string_view method() const { return is_command() ? "POST" : "GET"; }

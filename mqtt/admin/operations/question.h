@@ -5,9 +5,11 @@
 #pragma once
 
 #include <any>
+#include <memory>
 #include <string>
 #include <typeinfo>
 #include <utility>
+#include <vector>
 
 #include "config/base/assert.h"
 #include "config/base/result.h"
@@ -59,11 +61,20 @@ concept Operation = requires {
   T::kInfo;
 };
 
+/// The parameters that every command has beside its own. They say what to do with its plan (plan.h).
+struct Consent {
+  bool dry_run = false;  ///< only answer the plan
+  bool yes = false;      ///< carry it out in spite of its losses
+  std::string plan{};    ///< if set, carry out only the plan of this id
+};
+
 class Question : public AnyValue {
  public:
   Question() = default;  ///< holds no operation; CAF needs this for its messages
   template <Operation T>
   Question(T operation) : AnyValue(std::in_place, std::move(operation)) {}
+
+  Consent consent;
 };
 
 /// The question was not understood, or cannot be answered.
@@ -84,6 +95,8 @@ struct Done {
   SKALD_RECORD(text)
 };
 
+struct Difference;
+
 class Answer : public AnyValue {
  public:
   Answer() : Answer(Refused{}) {}
@@ -94,6 +107,10 @@ class Answer : public AnyValue {
 
   /// The record, for code that walks over any answer.
   FieldRef record() { return record_(*this); }
+
+  /// What a command has done, even if it was refused halfway. It is for the journal, and does not
+  /// leave the node.
+  std::shared_ptr<const std::vector<Difference>> effects;
 
  private:
   FieldRef (*record_)(Answer&);

@@ -45,18 +45,6 @@ KeyList ListKeys::answer() const {
   return found;
 }
 
-std::string SetUpCommand::view(const Differences& answer, const ClusterStatus&) {
-  std::string text = answer.differences.empty() ? "no change\n" : "";
-  for (const Difference& one : answer.differences) {
-    const auto id = config::DefinitionId::of_path(one.kind + "/" + one.tenant + "/" + one.name);
-    text += one.action + " " + (id ? id->title() : one.kind);
-    text += (one.loss.empty() ? "" : ": this ") + one.loss + "\n";
-    for (const std::string& key : one.keys) text += "    " + key + "\n";
-  }
-  for (const std::string& note : answer.notes) text += "note: " + note + "\n";
-  return text;
-}
-
 Parameters DiffSetUp::parameters() {
   return {{.name = "toml",
            .value = &toml,
@@ -66,12 +54,6 @@ Parameters DiffSetUp::parameters() {
           {"file", &file, "file", "the file's name; on the command line, - is standard input",
            !kRequired, "toml"},
           {"prune", &prune, "--prune", "delete what the file lacks, of the kinds that it has"}};
-}
-
-Parameters ApplySetUp::parameters() {
-  Parameters all = DiffSetUp::parameters();
-  all.push_back(yes_parameter(yes));
-  return all;
 }
 
 Parameters EditDefinition::parameters() {
@@ -87,7 +69,6 @@ Parameters EditDefinition::parameters() {
     one.is_secret = key->secret != config::Secret::no;
   }
   if (action == set) all.push_back({"unset", &unset, "--unset", "keys that get their defaults"});
-  all.push_back(yes_parameter(yes));
   return all;
 }
 

@@ -8,6 +8,7 @@
 #include "config/definition.h"
 #include "mqtt/admin/operations/cluster_status.h"
 #include "mqtt/admin/operations/operation.h"
+#include "mqtt/admin/operations/plan.h"
 
 namespace skald::admin {
 
@@ -92,23 +93,6 @@ struct ListDefinitions {
       .handler = {Handler::set_up}};
 };
 
-struct Difference {
-  std::string kind;
-  std::string tenant;  ///< only of a queue or stream
-  std::string name;
-  std::string action;             ///< "add", "change" or "delete"
-  std::vector<std::string> keys;  ///< such as "max_age_s = 60, was 5"
-  std::string loss{};             ///< the messages that it erases, or the clients that it closes
-  SKALD_RECORD(kind, tenant, name, action, keys, loss)
-};
-
-struct Differences {
-  std::vector<Difference> differences{};
-  std::vector<std::string> notes{};
-  bool more = false;  ///< repeat the request to go on
-  SKALD_RECORD(differences, notes, more)
-};
-
 /// A command that answers with what it has changed, or would change.
 struct SetUpCommand {
   using Answer = Differences;
@@ -121,7 +105,7 @@ struct SetUpCommand {
             .handler = {Handler::set_up}};
   }
 
-  static std::string view(const Differences& answer, const ClusterStatus&);
+  static std::string view(const Differences& answer, const ClusterStatus&) { return answer.text(); }
 };
 
 struct DiffSetUp : SetUpCommand {
@@ -139,10 +123,6 @@ struct ApplySetUp : DiffSetUp {
   static constexpr OperationInfo kInfo =
       info("apply", "give the cluster the definitions of a TOML file",
            "Nothing changes unless all of them are valid. While `more` is true, send it again.");
-
-  bool yes = false;
-
-  Parameters parameters();
 };
 
 /// A command for one sink or bridge. Its parameters follow from config::keys_of().
@@ -160,7 +140,6 @@ struct EditDefinition : SetUpCommand {
   std::map<std::string, std::string> texts{};  ///< by key; empty: not given
   config::Definition lists{};
   std::vector<std::string> unset{};
-  bool yes = false;
 };
 
 inline constexpr const char* kSinkEdits[][2] = {

@@ -273,15 +273,13 @@ struct SetRole {
 
   std::string name;
   std::string rules;
-  bool yes = false;
 
   Parameters parameters() {
     return {{"name", &name, "name", "its name", kRequired},
             {"rules", &rules, "rules",
              "each is \"allow|deny publish|subscribe|all FILTER\"; %u and %c "
              "stand for user and client id",
-             kRequired},
-            yes_parameter(yes)};
+             kRequired}};
   }
 };
 

@@ -7,7 +7,8 @@
 
 namespace skald::sim {
 
-void OperatorRequests::ask(const admin::Question& question, const admin::Reply& reply) {
+void OperatorRequests::ask(admin::Question question, const admin::Reply& reply) {
+  question.consent.yes = true;
   MqttNode& node = *shop_.cluster.nodes[random_.below(shop_.cluster.nodes.size())];
   if (!node.is_up()) return;
   const admin::Descriptor& operation = admin::descriptor_of(question);
@@ -87,6 +88,7 @@ void OperatorRequests::change_a_range() {
 }
 
 std::size_t OperatorRequests::check_open() {
+  shop_.cluster.run_until([this] { return shop_.cluster.threads.empty(); }, 0);
   constexpr Micros kLongest = 50 * kSecond;  // `skald ctl` gives up after a minute
   std::erase_if(open_, [](const auto& one) {
     return !one.second.node->is_up() || one.second.node->view().epoch() != one.second.epoch;

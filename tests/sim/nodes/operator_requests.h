@@ -17,14 +17,15 @@ class OperatorRequests {
   OperatorRequests(Shop& shop, Random random) : shop_(shop), random_(random) {}
 
   /// Asks any node. Nothing happens if that one is down.
-  void ask(const admin::Question& question, const admin::Reply& reply = nullptr);
+  void ask(admin::Question question, const admin::Reply& reply = nullptr);
   /// Draws one of all operations that only read. Its parameters name `client`, the queues "g" and
   /// "dead", the stream "s", and topics below "a/".
   void ask_any_question(const std::string& client);
   /// Draws a command that must not cost any client a message, a right or its connection.
   void give_harmless_command();
-  /// Forgets the requests whose node has ended its liveness epoch. Fails the run if another one has
-  /// waited for too long. Returns the number of open ones.
+  /// Runs the threads that requests wait for. Forgets the requests whose node has ended its
+  /// liveness epoch, and fails the run if another has waited too long. Returns the number of open
+  /// ones.
   std::size_t check_open();
   std::uint64_t answered() const { return answered_; }
 
