@@ -8,7 +8,7 @@ page_files = custom_target('page_files', output: 'page_files.cc',
           'page/cleaning.js', 'page/history.js', 'page/receipts.js', 'page/problems.js',
           'page/journal.js', 'page/timeline.js', 'page/figures.js', 'page/flow.js',
           'page/flows.js', 'page/form.js', 'page/plot.js', 'page/tree.js', 'page/trial.js',
-          chart_js],
+          'page/plan.js', chart_js],
   command: [find_program('python3'), '@INPUT0@', '@OUTPUT@', '@INPUT@'])
 api_lib = static_library('skald_api',
   files('arguments.cc', 'api_handler.cc', 'openapi.cc', 'page.cc', 'token_hash.cc',

@@ -1,8 +1,9 @@
 // Clients with search, and one client with its session.
-import {ask, askNodes, command, mayOperate, mayWatch} from "./api.js";
+import {ask, askNodes, mayOperate, mayWatch} from "./api.js";
 import {banButton} from "./bans.js";
 import {endSessions} from "./cleaning.js";
-import {confirm, el, empty, facts, notice, table, to} from "./dom.js";
+import {el, empty, facts, notice, table, to} from "./dom.js";
+import {confirmed} from "./plan.js";
 import {receipts} from "./receipts.js";
 import {countsText, reasonText, story} from "./story.js";
 import {clientName, count, duration, kOwnIds, nodeName, ownName, payloadText, plural, size, time, withRemoteText} from "./words.js";
@@ -158,10 +159,8 @@ function published(tenant, answer) {
 
 function actions(client, status, reload, fail) {
   const {tenant, id} = client.name;
-  const act = (operation, title, text, word) => async () => {
-    if (!await confirm(title, text, word)) return;
-    command(operation, {tenant, id}).then(reload, fail);
-  };
+  const act = (operation, title, text, word) => () =>
+    confirmed(title, text, word, operation, {tenant, id}).then((done) => done && reload(done), fail);
   const name = clientName(client.name);
   return el("div.actions",
     banButton(client),
@@ -169,7 +168,7 @@ function actions(client, status, reload, fail) {
       `The connection of ${name} is closed. ${client.persistent ? "Its session stays, and it" : "It"} may connect again at once.`, "Disconnect")},
     "Disconnect"),
     el("button.danger", {type: "button", onclick: act("end", "End the session?",
-      `${name} loses its subscriptions and ${plural(client.queued, "waiting message")}.`, "End session")}, "End session"));
+      `${name} loses its subscriptions and the messages that wait for it.`, "End session")}, "End session"));
 }
 
 /** A button, and below it the packets of the client as they pass, the newest first. */

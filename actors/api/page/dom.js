@@ -99,12 +99,12 @@ export function to(view, parameters = {}) {
 }
 
 /** Asks before a command. Resolves to true when the user agrees. */
-export function confirm(title, text, action) {
+export function confirm(title, content, action) {
   const dialog = document.getElementById("dialog");
   return new Promise((resolve) => {
     const yes = el("button.danger", {type: "submit", value: "yes"}, action);
     const no = el("button", {type: "submit", value: "no", autofocus: true}, "Cancel");
-    const form = el("form", {method: "dialog"}, el("h2", title), el("p", text), el("div.actions", no, yes));
+    const form = el("form", {method: "dialog"}, el("h2", title), content, el("div.actions", no, yes));
     form.addEventListener("submit", (event) => {
       event.preventDefault();
       dialog.close(event.submitter?.value);

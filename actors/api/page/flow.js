@@ -1,9 +1,10 @@
 // One stream, rule, sink, queue or bridge: its figures, its commands, and the form that makes or changes it.
-import {ask, command, mayOperate, ownTenant} from "./api.js";
-import {confirm, el, empty, notice, to, update} from "./dom.js";
+import {ask, mayOperate, ownTenant} from "./api.js";
+import {el, empty, notice, to, update} from "./dom.js";
 import {flowTable, kKinds, sharedAsks} from "./flows.js";
 import {Field} from "./form.js";
-import {action, askingAgain, meter, repeat} from "./manage.js";
+import {action, meter, repeat} from "./manage.js";
+import {Sender} from "./plan.js";
 import {trial} from "./trial.js";
 import {clientName, sentence} from "./words.js";
 
@@ -68,25 +69,20 @@ function editor(kind, fields, row, signal, then) {
   const word = row ? "Save" : `Create ${kind}`;
   const button = el("button.primary", {type: "submit"}, word);
   const outcome = el("div");
-  let refused = "";  // the request that the node takes only after a second click
+  const sender = new Sender(outcome, word);
   const submit = async (event) => {
     event.preventDefault();
     if (row && !fields.some((one) => one.isChanged)) return update(outcome, notice("Nothing has changed."));
-    // The node asks by itself only for sinks and bridges.
-    const mayErase = row?.bytes > 0 && ["max_bytes", "max_age_s"].some((name) => named(name).isChanged);
-    if (mayErase && !await confirm(`Change the limits of ${row.name}?`, "Messages beyond a lower limit may be erased.", word)) return;
     const [operation, parameters] = requestOf(kind, fields, row);
     button.disabled = true;
     update(outcome, el("p.hint", "Waiting for the nodes …"));
     try {
       const {name, tenant} = valuesOf(fields);
       if (!row && kind === "queue" && await find(kind, {name, tenant}, sharedAsks(signal))) throw new Error(`The queue ${name} exists already.`);
-      const done = await command(operation, refused === JSON.stringify(parameters) ? {...parameters, yes: true} : parameters);
-      if (!signal.aborted) then(done, {name, tenant});
+      const done = await sender.send(operation, parameters);
+      if (done && !signal.aborted) then(done, {name, tenant});
     } catch (error) {
-      const words = askingAgain(error, word);
-      refused = words === error.message ? "" : JSON.stringify(parameters);
-      update(outcome, notice(words, "bad"));
+      update(outcome, notice(error.message, "bad"));
     }
     button.disabled = false;
   };

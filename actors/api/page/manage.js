@@ -1,6 +1,7 @@
 // The parts that the views of users, bans and nodes share: forms, commands, and lists that reload.
-import {command, mayOperate} from "./api.js";
+import {mayOperate} from "./api.js";
 import {el, empty, notice} from "./dom.js";
+import {Sender} from "./plan.js";
 import {rate} from "./words.js";
 
 /** {name, title, hint?, value?, required?, type?, rows?, options?: [[value, title]]} */
@@ -19,25 +20,23 @@ function secretsOf({text, secrets}) {
     el("div.actions", el("button.primary", "Close")));
 }
 
-/** The words of a refusal. They differ from its message if the node would obey after a second click. */
-export const askingAgain = (error, word) => error.message.replace(/\nnothing is done without --yes$/, `. Click "${word}" again to go on.`);
-
 /** A button that opens a form. `request` makes [operation, parameters] of its values; `then` gets the answer.
-    The form stays open after a refusal. Null for a token that may not operate. */
+    A form without fields shows its plan at once. It stays open after a refusal. Null for a token that may not operate. */
 export function action(word, {title = word, text, fields = [], kind = "", request}, then) {
   if (!mayOperate()) return null;
   const dialog = document.getElementById("dialog");
   const open = () => {
     const outcome = el("div");
     const yes = el(`button.${kind || "primary"}`, {type: "submit"}, word);
-    let refused = "";  // the request that the node takes only after a second click
+    const sender = new Sender(outcome, word);
+    const fail = (error) => outcome.replaceChildren(notice(error.message, "bad"));
     const form = el("form", {onsubmit: async (event) => {
       event.preventDefault();
       yes.disabled = true;
       const values = Object.fromEntries(new FormData(form));
       try {
-        const [operation, parameters] = request(values);
-        const done = await command(operation, refused === JSON.stringify(values) ? {...parameters, yes: true} : parameters);
+        const done = await sender.send(...request(values));
+        if (!done) return;
         if (done.secrets?.length) {
           dialog.replaceChildren(secretsOf(done));
           dialog.addEventListener("close", () => dialog.open || dialog.replaceChildren(), {once: true});
@@ -49,15 +48,15 @@ export function action(word, {title = word, text, fields = [], kind = "", reques
         }
         then(done);
       } catch (error) {
-        const words = askingAgain(error, word);
-        refused = words === error.message ? "" : JSON.stringify(values);
-        outcome.replaceChildren(notice(words, "bad"));
+        fail(error);
+      } finally {
         yes.disabled = false;
       }
     }}, el("h2", title), text && el("p", text), fields.map(field), outcome,
     el("div.actions", el("button", {type: "button", onclick: () => dialog.close()}, "Cancel"), yes));
     dialog.replaceChildren(form);
     dialog.showModal();
+    if (!fields.length) sender.show(...request({})).catch(fail);
   };
   return el("button", {type: "button", class: kind, onclick: open}, word);
 }

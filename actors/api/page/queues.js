@@ -1,9 +1,10 @@
 // One declared queue or shared group, with its consumers and first messages.
-import {ask, askNodes, command, mayOperate} from "./api.js";
-import {confirm, el, empty, facts, notice, table, to} from "./dom.js";
+import {ask, askNodes, mayOperate} from "./api.js";
+import {el, empty, facts, notice, table, to} from "./dom.js";
 import {clientName, count, counted, duration, kOwnIds, nodeName, ownName, plural, size, time} from "./words.js";
 import {clientLink, messages, missing} from "./clients.js";
 import {meter, repeat} from "./manage.js";
+import {confirmed} from "./plan.js";
 
 const kEveryMs = 2000;
 
@@ -61,9 +62,9 @@ function single(answer, status, button) {
 /** Returns a function that makes a button for a command, whose answer goes into `outcome`. */
 function buttons({tenant, name}, outcome) {
   return (kind, operation, word, text, more = {}) => el(kind, {type: "button", onclick: async () => {
-    if (!await confirm(`${word}?`, text, word)) return;
-    outcome.replaceChildren(await command(operation, {tenant, name, ...more})
-      .then((done) => notice(done.text), (error) => notice(error.message, "bad")));
+    const words = await confirmed(`${word}?`, text, word, operation, {tenant, name, ...more})
+      .then((done) => done && notice(done.text), (error) => notice(error.message, "bad"));
+    if (words) outcome.replaceChildren(words);
   }}, word);
 }
 

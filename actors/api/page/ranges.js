@@ -1,6 +1,7 @@
 // Who keeps what: keys over nodes. Each column is a range of keys, each row a node.
-import {ask, command, mayOperate} from "./api.js";
-import {confirm, el, empty, facts, notice} from "./dom.js";
+import {ask, mayOperate} from "./api.js";
+import {el, empty, facts, notice} from "./dom.js";
+import {confirmed} from "./plan.js";
 import {count, kStores, nodeName, plural, rate, size} from "./words.js";
 
 const kEveryMs = 3000;
@@ -65,13 +66,9 @@ function picture(store, status, selected, choose) {
 function detail(range, status, reload, fail) {
   const ranges = status.ranges.filter((one) => one.store === range.store);
   const at = ranges.indexOf(range);
-  const move = (node) => async () => {
-    const name = nodeName(status, node);
-    if (!await confirm("Move the leader?", `${name} will lead this range. Clients notice a pause of some milliseconds.`,
-      "Move")) return;
-    const {store, id, conf_ver, boundary_ver} = range;
-    command("transfer", {store, range: id, conf_ver, boundary_ver, node}).then(reload, fail);
-  };
+  const {store, id, conf_ver, boundary_ver} = range;
+  const move = (node) => () => confirmed("Move the leader?", "Clients notice a pause of some milliseconds.", "Move",
+    "transfer", {store, range: id, conf_ver, boundary_ver, node}).then((done) => done && reload(done), fail);
   const others = status.nodes.filter((node) => range.voters.includes(node.id) && node.id !== range.leader &&
     isAlive(status, node)).map((node) => node.id);
   return el("section.card", {"aria-live": "polite"},

@@ -1,9 +1,10 @@
 // The tree of topics, and beside it one topic or filter: its last value, its past, its receivers, and live messages.
 import {ask, askNodes, command, mayOperate, mayWatch, ownTenant, send} from "./api.js";
 import {clearRetained} from "./cleaning.js";
-import {confirm, el, empty, notice, table, to, update} from "./dom.js";
+import {el, empty, notice, table, to, update} from "./dom.js";
 import {history} from "./history.js";
 import {repeat} from "./manage.js";
+import {confirmed} from "./plan.js";
 import {Tree} from "./tree.js";
 import {count, nodeName, payloadText, plural, size, time} from "./words.js";
 import {clientLink, messages, missing} from "./clients.js";
@@ -120,12 +121,8 @@ function publisher(topic, tenant, done) {
 function kept(answer, topic, tenant, done, fail) {
   if (!answer.messages.length) return empty("None.");
   const exact = !hasWildcard(topic) && mayOperate();
-  const clear = async () => {
-    if (!await confirm("Remove the retained message?", `New subscribers of ${topic} will not get it any more.`, "Remove")) {
-      return;
-    }
-    command("publish", {tenant, topic, payload: "", qos: 1, retain: true}).then(done, fail);
-  };
+  const clear = () => confirmed("Remove the retained message?", `New subscribers of ${topic} will not get it any more.`,
+    "Remove", "publish", {tenant, topic, payload: "", qos: 1, retain: true}).then((outcome) => outcome && done(outcome), fail);
   return el("div", messages(answer.messages, "Retained messages"),
     answer.more && el("p.count", `The first ${count(answer.messages.length)}.`),
     exact && el("div.actions", el("button", {type: "button", onclick: clear}, "Remove")));

@@ -1,0 +1,52 @@
+// The plan of a command, which the node makes in a dry run. The page shows it before it asks.
+import {command} from "./api.js";
+import {confirm, el, notice} from "./dom.js";
+import {sentence} from "./words.js";
+
+export const planOf = (operation, parameters) => command(operation, {...parameters, dry_run: true});
+
+function effectView({action, kind, tenant, name, keys, loss}) {
+  const title = `${sentence(action)} ${kind} ${tenant && tenant !== "default" ? `${tenant}/` : ""}${name}`;
+  return el("div", notice(loss ? `${title}: this ${loss}.` : title, loss ? "warn" : ""),
+    keys.length > 0 && el("ul", keys.map((key) => el("li", el("code", key)))));
+}
+
+export const planView = ({differences, notes}) => el("div.plan",
+  differences.length ? differences.map(effectView) : notice("This changes nothing."),
+  notes.map((note) => el("p.hint", `${sentence(note)}.`)));
+
+/** Shows the plan in a dialog, and carries it out if the user agrees. Resolves to the answer, or else to null. */
+export async function confirmed(title, text, word, operation, parameters) {
+  const plan = await planOf(operation, parameters);
+  if (!await confirm(title, [el("p", text), planView(plan)], word)) return null;
+  return command(operation, {...parameters, yes: true, plan: plan.id});
+}
+
+/** Sends the requests of one form, and shows their plans in `outcome`. `word` is on its button. */
+export class Sender {
+  #shown = {};  // the request whose plan the user sees
+
+  constructor(outcome, word) {
+    Object.assign(this, {outcome, word});
+  }
+
+  async show(operation, parameters, ...below) {
+    const plan = await planOf(operation, parameters);
+    this.#shown = {request: JSON.stringify([operation, parameters]), id: plan.id};
+    this.outcome.replaceChildren(planView(plan), ...below);
+  }
+
+  /** Resolves to the answer; or to null, if the user has to see the plan first. */
+  async send(operation, parameters) {
+    const {request, id} = this.#shown;
+    this.#shown = {};
+    const consent = request === JSON.stringify([operation, parameters]) && {yes: true, plan: id};
+    try {
+      return await command(operation, {...parameters, ...consent});
+    } catch (error) {
+      if (!error.message.endsWith("nothing is done without --yes")) throw error;
+      await this.show(operation, parameters, el("p", `Click "${this.word}" again to go on.`));
+      return null;
+    }
+  }
+}
