@@ -2,7 +2,7 @@
 script_runner = executable('script',
   files('runner/case.cc', 'runner/client.cc', 'runner/filters.cc', 'runner/main.cc',
     'runner/nodes.cc', 'runner/operators.cc', 'runner/packet_text.cc', 'runner/script_file.cc',
-    'runner/words.cc'),
+    'runner/plan_check.cc', 'runner/words.cc'),
   include_directories: root, implicit_include_directories: false, cpp_args: large_unit,
   link_whole: hot_units, link_with: sim_lib, override_options: cold_unit,
   dependencies: [allocator, commands, actors, sim_dependencies])

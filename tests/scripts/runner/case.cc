@@ -95,12 +95,14 @@ std::optional<Outcome> Case::execute(Lines all, const std::string& input, bool w
   node_name_ = command == "on" ? words.next("the node") : "";
   if (command == "on") command = words.next("the command");
   if (!node_name_.empty() && command != "ctl" && command != "http" && command != "metrics" &&
-      command != "connect")
-    throw ScriptError("`on` goes with connect, ctl, http and metrics");
+      command != "connect" && command != "plan")
+    throw ScriptError("`on` goes with connect, ctl, http, metrics and plan");
   if (!input.empty() && command != "start" && command != "file" && command != "http" &&
       command != "repeat")
     throw ScriptError("`" + command + "` takes no input");
   if (command == "ctl") return run_ctl(nodes_, nodes_.named(node_name_), words.rest());
+  if (command == "plan") return plans_.run(nodes_, nodes_.named(node_name_), words.rest());
+  if (command == "unplanned") return Outcome{plans_.unplanned()};
   if (command == "http") return run_http(nodes_.named(node_name_), words, input);
   if (command == "metrics") {
     nodes_.pass(sim::kSecond);  // for a round of the monitor

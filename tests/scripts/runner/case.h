@@ -10,6 +10,7 @@
 #include "tests/scripts/runner/filters.h"
 #include "tests/scripts/runner/nodes.h"
 #include "tests/scripts/runner/operators.h"
+#include "tests/scripts/runner/plan_check.h"
 
 namespace skald::script {
 
@@ -34,6 +35,7 @@ class Case {
   Nodes nodes_;
   std::list<Client> clients_;
   std::map<std::string, Client*> newest_;  // by name
+  PlanCheck plans_;
   Variables variables_;
   std::string node_name_;        // of `on NODE`
   std::string late_error_;       // of a command behind `later`

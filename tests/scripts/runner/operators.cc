@@ -35,8 +35,10 @@ std::string output_of(const std::function<void()>& what) {
 
 }  // namespace
 
-Outcome run_ctl(Nodes& nodes, sim::MqttNode& node, Lines words) {
-  const tools::AskFunction ask = [&node](const admin::Question& question) {
+Outcome run_ctl(Nodes& nodes, sim::MqttNode& node, Lines words,
+                const std::function<void(const char*)>& on_request) {
+  const tools::AskFunction ask = [&](const admin::Question& question) {
+    if (on_request) on_request(admin::descriptor_of(question).name);
     return node.ask(question, {admin::Origin::socket, "skald ctl on this machine"});
   };
   // Some commands wait for ever, as an operator would.
