@@ -95,8 +95,12 @@ struct PreviousGone {
   Owner owner;
   std::string address;  // the peer address of the closed connection; empty if unknown
   std::uint16_t takeovers = 0;
+  std::uint32_t rivals = 0;  // Rivals::digests of the closed connection
 
-  void fields(auto& f) { f(owner, address, takeovers); }
+  void fields(auto& f) {
+    f(owner, address, takeovers);
+    if (f.since(4)) f(rivals);
+  }
 };
 
 /// Asks for the claims that a consumer has missed, starting at `from`. They arrive in a PeerBatch;

@@ -182,7 +182,7 @@ void InboxPeers::previous_gone(broker::Evicted evicted) {
     // liveness epoch of this node, it no longer exists.
   } else if (owner.epoch.node != service_.epoch().node) {
     send(owner.epoch.node,
-         inbox::PreviousGone{owner, std::move(evicted.address), evicted.takeovers});
+         inbox::PreviousGone{owner, std::move(evicted.address), evicted.takeovers, evicted.rivals});
   }
 }
 
@@ -282,7 +282,7 @@ void InboxPeers::hear_one(NodeId, const inbox::ClaimsQuestion& question) {
 
 void InboxPeers::hear_one(NodeId, inbox::PreviousGone& gone) {
   if (gone.owner.epoch != service_.epoch()) return;
-  ready_.gone.push_back({gone.owner, std::move(gone.address), gone.takeovers});
+  ready_.gone.push_back({gone.owner, std::move(gone.address), gone.takeovers, gone.rivals});
 }
 
 }  // namespace skald::stores

@@ -166,6 +166,7 @@ class Connection : public LoopClient, public TimingWheel::Timer {
   // The number of times that this client id was taken over in quick succession
   // (mqtt/inbox/takeover_loop.h).
   std::uint16_t takeovers = 0;
+  std::uint32_t rivals = 0;       // inbox::Rivals::digests
   std::uint32_t subscribing = 0;  // the number of unanswered SUBSCRIBEs
   inbox::Incarnation incarnation = 0;
 

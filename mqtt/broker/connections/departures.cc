@@ -55,8 +55,7 @@ void Departures::completed(const DetachWait& wait, const inbox::Completion& comp
 void Departures::in_a_row(std::uint64_t session, std::uint16_t takeovers) {
   const auto found = displaced_.find(session);
   if (found == displaced_.end()) return;
-  found->second.takeovers =
-      std::max(found->second.takeovers, inbox::takeovers_in_a_row(takeovers, 0));
+  found->second.takeovers = std::max(found->second.takeovers, inbox::takeovers_in_a_row(takeovers));
 }
 
 void Departures::carry_out(std::uint64_t session, inbox::DetachSequencer::Next next) {
@@ -71,7 +70,8 @@ void Departures::carry_out(std::uint64_t session, inbox::DetachSequencer::Next n
   const auto found = displaced_.find(session);
   const Displaced displaced = found == displaced_.end() ? Displaced{} : found->second;
   for (const inbox::Owner& owner : next.gone_for) {
-    loop_.ready.gone_for.push_back({owner, displaced.address, displaced.takeovers});
+    loop_.ready.gone_for.push_back(
+        {owner, displaced.address, displaced.takeovers, displaced.rivals});
   }
 }
 

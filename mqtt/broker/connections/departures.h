@@ -42,6 +42,7 @@ class Departures {
   struct Displaced {
     std::string address;
     std::uint16_t takeovers = 0;
+    std::uint32_t rivals = 0;
   };
   /// Registers a takeover. `displaced` describes the old connection, and is absent if that has
   /// already closed.

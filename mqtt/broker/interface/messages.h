@@ -177,6 +177,7 @@ struct Evicted {
   // The number of times that the session was taken over in quick succession, including this time
   // (mqtt/inbox/takeover_loop.h).
   std::uint16_t takeovers = 0;
+  std::uint32_t rivals = 0;  // inbox::Rivals::digests of the closed connection
 };
 
 // -- with the authenticator -----------------------------------------------------------------------

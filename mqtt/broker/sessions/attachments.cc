@@ -292,6 +292,24 @@ void Attachments::go_on(std::uint64_t session, inbox::Arrival::Next next) {
   if (next == inbox::Arrival::Next::enter) enter(session);
 }
 
+static std::string without_port(const std::string& address) {
+  return address.substr(0, address.rfind(':'));
+}
+
+static Departures::Displaced describe_displaced(const Connection& old, mqtt::TimeMs now_ms) {
+  const auto since = [now_ms](mqtt::TimeMs then_ms) { return now_ms - std::min(now_ms, then_ms); };
+  const bool fights =
+      inbox::is_in_fight({old.rivals}, old.peer().address, since(old.connected_ms()),
+                         since(old.session().last_received_ms()));
+  return {old.peer().address + ":" + std::to_string(old.peer().port),
+          inbox::takeovers_in_a_row(fights ? old.takeovers : 0), old.rivals};
+}
+
+static std::string describe_fight(const std::string& one, const std::string& other) {
+  if (one == other) return "several devices at " + one + " use it, or one keeps reconnecting";
+  return "devices at " + std::min(one, other) + " and " + std::max(one, other) + " use it";
+}
+
 /// Call this once the connection owns its client id. Sends CONNACK, after fetching the session's
 /// state if there is one to resume.
 void Attachments::enter(std::uint64_t session) {
@@ -336,8 +354,10 @@ void Attachments::grant(std::uint64_t session, const inbox::SessionState* state)
   }
   if (connection.takeovers >= inbox::kTakeoverLoopTakeovers) {
     loop_.workspace.symptoms.add(problem::Kind::client_id_shared, connection.identity()->tenant,
-                                 connection.client_id(),
-                                 "the latest takeover came from " + connection.peer().address);
+                                 connection.client_id(), [&] {
+                                   return describe_fight(connection.peer().address,
+                                                         without_port(found->second.rival));
+                                 });
   }
   attaching_.erase(found);
   connection.granted(state);
@@ -381,12 +401,7 @@ void Attachments::evict(const inbox::Evict& evict) {
     return;
   }
   if (attaching != attaching_.end()) attaching->second.evicted = true;
-  const std::uint64_t began_us = connection->incarnation >> inbox::kIncarnationBits;
-  const std::uint64_t now_us = std::max(began_us, loop_.now_ms * 1000);
-  departures_.evict(evict,
-                    Departures::Displaced{
-                        connection->peer().address + ":" + std::to_string(connection->peer().port),
-                        inbox::takeovers_in_a_row(connection->takeovers, now_us - began_us)});
+  departures_.evict(evict, describe_displaced(*connection, loop_.now_ms));
   // Let a pending DISCONNECT end the connection, so that no will is published.
   if (evict.intent == 0 && connection->disconnects()) return;
   if (attaching == attaching_.end() && SKALD_GUARD(Guard::kEvictedClosed)) {
@@ -403,6 +418,7 @@ void Attachments::previous_gone(const Evicted& evicted) {
   connection.takeovers = std::max(connection.takeovers, evicted.takeovers);
   departures_.in_a_row(connection.session_id, connection.takeovers);
   found->second.rival = evicted.address;
+  connection.rivals = inbox::Rivals{evicted.rivals}.with(without_port(evicted.address)).digests;
   go_on(evicted.owner.session, found->second.arrival.previous_gone());
 }
 

@@ -103,11 +103,10 @@ BOOST_AUTO_TEST_CASE(a_takeover_loop_is_told_once) {
   std::uint16_t takeovers = 0;
   int told = 0;
   for (int i = 0; i < 100'000; ++i) {
-    takeovers = takeovers_in_a_row(takeovers, 1000);
+    takeovers = takeovers_in_a_row(takeovers);
     told += takeovers == kTakeoverLoopTakeovers ? 1 : 0;
   }
   BOOST_TEST(told == 1);
-  BOOST_TEST(takeovers_in_a_row(takeovers, kTakeoverLoopUs + 1) == 1);
 }
 
 }  // namespace
