@@ -39,7 +39,8 @@ namespace skald::mqtt {
   X(purged, none, false)                       \
   X(ended, none, false)                        \
   X(by_bridge, none, false)                    \
-  X(without_fields, none, false)
+  X(without_fields, none, false)               \
+  X(denied, none, false)
 
 #define SKALD_X(reason, ...) reason,
 enum class Drop : std::uint8_t { SKALD_DROP_REASONS(SKALD_X) };
@@ -52,6 +53,10 @@ struct DropReason {
 #define SKALD_X(reason, ...) {Drop::reason, #reason},
 inline constexpr DropReason kDropReasons[] = {SKALD_DROP_REASONS(SKALD_X)};
 #undef SKALD_X
+
+constexpr const char* label_of(Drop reason) {
+  return kDropReasons[static_cast<std::size_t>(reason)].label;
+}
 
 /// Numbers of dropped messages, by reason.
 struct Drops {

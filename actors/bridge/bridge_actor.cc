@@ -157,6 +157,7 @@ void BridgeActor::report() {
                      .received = in.passed,
                      .sent_dropped = out.dropped,
                      .received_dropped = in.dropped,
+                     .lost = out.lost + in.lost,
                      .sent_set_aside = out.set_aside,
                      .received_set_aside = in.set_aside,
                      .sent_stuck = core_->is_stuck(Side::local) ? 1U : 0U,

@@ -58,11 +58,14 @@ enum class Kind : std::uint8_t {
   handshakes_fail,
   clients_closed,
   fleet_vanished,
+  clients_time_out,
   client_id_shared,
   client_stalled,
   receiver_slow,
   access_denied,
   // messages
+  messages_lost,
+  filter_misses,
   limit_reached,
   publishes_time_out,
   messages_dropped,
@@ -93,6 +96,9 @@ constexpr const char* name_of(Severity severity) {
 struct Threshold {
   std::uint32_t lasts_s = 0;  ///< for a state, which a core reports each second while it holds
   std::uint32_t events = 0;   ///< for events, which a core counts; 0 for a state
+  /// If set, a subject alone is no problem: this many must share a Subject::cause.
+  std::uint32_t subjects = 0;
+  std::uint32_t repeats = 1;  ///< such a subject counts once it has had events in this many seconds
 };
 
 struct KindInfo {

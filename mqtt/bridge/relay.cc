@@ -204,6 +204,7 @@ void Relay::remember_retained(Side from, const codec::PublishView& message,
 
 void Relay::drop(Side from, const codec::PublishView& message, std::string why) {
   ++passages_[from].dropped;
+  if (message.qos != QoS::at_most_once) ++passages_[from].lost;
   refusal_ = std::move(why);
   acknowledge(from, message);
 }
@@ -262,6 +263,7 @@ Relay::Outcome Relay::acked(Side from, const client::Event& ack) {
     refusal_ = refusal(message_on(topic));
     ++passages_[to].dropped;
     ++passages_[to].refused;
+    ++passages_[to].lost;
   }
   // A refusal or a PUBACK ends the handshake with this broker, even for a QoS 2 message. RabbitMQ
   // does not support QoS 2 and answers with PUBACK. In MQTT 3.1.1, it cannot tell us so in advance.

@@ -36,6 +36,7 @@ struct DirectionCounters {
   // also count in `dropped`.
   std::uint64_t set_aside = 0;
   std::uint64_t refused = 0;  // by a negative ack of the receiving broker; also in `dropped`
+  std::uint64_t lost = 0;     // those in `dropped` that had QoS 1 or 2
 };
 
 class Relay {

@@ -27,7 +27,7 @@ broker_sources = files('sessions/attachments.cc', 'broker.cc', 'connections/conn
   'publishing/client_publishes.cc', 'publishing/ingress.cc', 'publishing/wills.cc',
   'publishing/append_lines.cc', 'definitions/declared_states.cc', 'definitions/file_edits.cc',
   'room/refusal.cc', 'room/storage_accounts.cc', 'publishing/publish_admission.cc',
-  'sessions/leader_changes.cc',
+  'sessions/leader_changes.cc', 'definitions/filter_watch.cc',
   'sessions/presence_messages.cc', 'publishing/presence_events.cc',
   'connections/evacuation.cc',
   'assembly/loop_rules.cc',

@@ -144,6 +144,8 @@ class Dispatch {
   /// Returns the declared queue with this name, or null if there is none. The result is valid until
   /// the next match or lookup.
   const dist::QueueReceiver* declared(std::string_view tenant, std::string_view name);
+  /// All declared queues of a tenant, except those of removed sinks.
+  std::vector<const dist::QueueReceiver*> declared(std::string_view tenant);
   /// The same for a stream, and all streams of a tenant.
   const dist::QueueReceiver* stream(std::string_view tenant, std::string_view name);
   std::vector<const dist::QueueReceiver*> streams(std::string_view tenant);

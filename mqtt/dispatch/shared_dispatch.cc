@@ -28,6 +28,19 @@ const dist::QueueReceiver* newest_stream(const dist::RouteSet* routes) {
   return newest;
 }
 
+/// If two nodes have declared the same name concurrently with different filters, returns the
+/// earlier queue.
+const dist::QueueReceiver* first_queue(const dist::RouteSet* routes) {
+  if (routes == nullptr) return nullptr;
+  const dist::QueueReceiver* first = nullptr;
+  routes->groups().for_each([&first](const topic::MapEntry<dist::Group>& entry) {
+    const dist::Group& group = entry.value;
+    if (group.is_alias && (first == nullptr || group.queue->incarnation < first->incarnation))
+      first = &*group.queue;
+  });
+  return first;
+}
+
 }  // namespace
 
 const dist::QueueReceiver* Dispatch::stream(std::string_view tenant, std::string_view name) {
@@ -45,19 +58,19 @@ std::vector<const dist::QueueReceiver*> Dispatch::streams(std::string_view tenan
   return all;
 }
 
-/// If two nodes have declared the same name concurrently with different filters, returns the
-/// earlier queue.
 const dist::QueueReceiver* Dispatch::declared(std::string_view tenant, std::string_view name) {
   refresh();
-  const dist::RouteSet* routes = tries_.routes.find(tenant, queue::alias_of(name));
-  if (routes == nullptr) return nullptr;
-  const dist::QueueReceiver* first = nullptr;
-  routes->groups().for_each([&first](const topic::MapEntry<dist::Group>& entry) {
-    const dist::Group& group = entry.value;
-    if (group.is_alias && (first == nullptr || group.queue->incarnation < first->incarnation))
-      first = &*group.queue;
-  });
-  return first;
+  return first_queue(tries_.routes.find(tenant, queue::alias_of(name)));
+}
+
+std::vector<const dist::QueueReceiver*> Dispatch::declared(std::string_view tenant) {
+  refresh();
+  std::vector<const dist::QueueReceiver*> all;
+  for (const dist::RouteSet* routes : tries_.routes.find_all(tenant, queue::alias_of("+"))) {
+    const dist::QueueReceiver* one = first_queue(routes);
+    if (one != nullptr && !is_of_removed_sink(tenant, one->queue)) all.push_back(one);
+  }
+  return all;
 }
 
 std::vector<std::string_view> Dispatch::dead_letter_sources(std::string_view tenant,

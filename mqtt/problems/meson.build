@@ -1,6 +1,7 @@
 problems = declare_dependency(dependencies: [config, auth],
   link_with: static_library('skald_problems',
-    files('fleets.cc', 'mutes.cc', 'node_symptoms.cc', 'problem.cc', 'tracker.cc', 'watch.cc'),
+    files('fleets.cc', 'mutes.cc', 'node_symptoms.cc', 'problem.cc', 'refutations.cc',
+      'tracker.cc', 'watch.cc'),
     journal_sources,
     override_options: warm_unit,
     include_directories: root, implicit_include_directories: false,

@@ -110,10 +110,11 @@ void add_files(const std::string& name, const Readings& now, Symptoms& to) {
 }
 
 /// The counter starts again when the bridge or sink does.
-std::uint64_t newly_dropped(const std::vector<Readings::Integration>& before,
-                            const Readings::Integration& now) {
+std::uint64_t newly_dropped(
+    const std::vector<Readings::Integration>& before, const Readings::Integration& now,
+    std::uint64_t Readings::Integration::*counter = &Readings::Integration::dropped) {
   const auto old = std::ranges::find(before, now.name, &Readings::Integration::name);
-  return now.dropped - (old == before.end() || old->dropped > now.dropped ? 0 : old->dropped);
+  return now.*counter - (old == before.end() || *old.*counter > now.*counter ? 0 : *old.*counter);
 }
 
 void add_integrations(const Readings& before, const Readings& now, Symptoms& to) {
@@ -123,12 +124,22 @@ void add_integrations(const Readings& before, const Readings& now, Symptoms& to)
       to.add(Kind::birth_missing, {}, sink.name,
              "no birth explains the metrics on " + problem::shown(sink.dropped_topic), count);
     }
+    if (const auto count = newly_dropped(before.sinks, sink, &Readings::Integration::lost)) {
+      to.add(
+          Kind::messages_lost, {}, {sink.lost_topic, "sink " + sink.name},
+          [] { return "a message on this topic has no field for InfluxDB"; }, count);
+    }
   }
   for (const Readings::Integration& bridge : now.bridges) {
     if (!bridge.trouble.empty()) to.add(Kind::bridge_failing, {}, bridge.name, bridge.trouble);
     if (const std::uint64_t count = newly_dropped(before.bridges, bridge)) {
       to.add(Kind::messages_skipped, {}, "bridge " + bridge.name,
-             "it drops messages that are refused, too large, or of QoS 0 for a slow link", count);
+             "it drops messages of QoS 0 that it cannot pass on, or for a slow link", count);
+    }
+    if (const auto count = newly_dropped(before.bridges, bridge, &Readings::Integration::lost)) {
+      to.add(Kind::messages_dropped, {}, "bridge " + bridge.name,
+             "it drops acknowledged messages that are refused, too large, or not in its `topics`",
+             count);
     }
   }
 }

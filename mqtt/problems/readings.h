@@ -33,8 +33,10 @@ struct Readings {
   struct Integration {
     std::string name;
     std::string trouble{};        ///< empty: it works
-    std::uint64_t dropped = 0;    ///< by a bridge; for a sink, its messages without a birth
+    std::uint64_t dropped = 0;    ///< a bridge's of QoS 0; a sink's messages without a birth
     std::string dropped_topic{};  ///< of a sink's last one
+    std::uint64_t lost = 0;       ///< a bridge's drops of QoS 1 or 2; a sink's without a field
+    std::string lost_topic{};     ///< of a sink's last one
   };
 
   Time now{};

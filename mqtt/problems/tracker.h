@@ -5,8 +5,11 @@
 // last pause or the period of its bursts, if that is longer. So a device that fails every five
 // minutes is one lasting problem, and not a new one each time.
 //
+// When kMany subjects share a cause, they are one problem, whose subject is that cause. If it is an
+// error, it also stands for the warnings of that cause.
+//
 // Bounds: those of Symptoms, but a kind has at most kTenantsMax subjects over all its tenants, and
-// as many sums.
+// as many sums. The same holds for causes.
 #pragma once
 
 #include <cstdint>
@@ -27,11 +30,19 @@ class Tracker {
   static constexpr std::uint64_t kStateQuietMs = 3500;
   static constexpr std::uint64_t kEventsQuietMs = 30'000;
   static constexpr std::uint64_t kQuietMaxMs = 600'000;
+  /// For kinds that set no Threshold::subjects.
+  static constexpr std::size_t kMany = 5;
+  /// The Threshold::repeats of a subject may be this far apart.
+  static constexpr std::uint64_t kRepeatMs = 300'000;
 
   /// Takes the symptoms since the last call, and returns the problems. Call it once a second.
   std::vector<Problem> look(std::vector<Symptom> symptoms, Time now);
 
  private:
+  struct Affected {
+    std::uint64_t last_ms = 0;
+    std::uint32_t looks = 0;  // those with an event
+  };
   struct Series {
     Problem problem;
     std::uint64_t first_ms = 0;
@@ -41,14 +52,25 @@ class Tracker {
     std::uint64_t period_ms = 0;      // the shorter of the last two
     std::uint64_t listed_ms = 0;      // when it was last a problem
     bool has_returned = false;
+    std::string cause{};                         // of a subject's latest event
+    std::map<std::size_t, Affected> affected{};  // of a cause, by the hash of the subject
 
     bool has_ended(std::uint64_t now_ms) const { return now_ms >= last_ms + quiet_ms; }
+    /// Returns true if it has reached its threshold, and notes that.
+    bool list(std::uint64_t now_ms);
+    /// Forgets the subjects that have been quiet, and counts those that have repeated enough.
+    std::size_t count_affected(std::uint64_t now_ms);
   };
+  using Table = std::map<Key, Series>;  // each stays for kQuietMaxMs
 
-  void add(Symptom symptom, Time now);
-  Key place_for(const Key& key, std::uint64_t now_ms);
+  static Series& add(Table& table, const Key& wanted, std::string_view detail, std::uint64_t count,
+                     Time now);
+  static Key place_for(Table& table, const Key& key, std::uint64_t now_ms);
+  void add_to_cause(const Symptom& symptom, Time now);
+  std::vector<Problem> list_causes(Time now);
 
-  std::map<Key, Series> series_;  // each stays for kQuietMaxMs
+  Table subjects_;
+  Table causes_;
 };
 
 }  // namespace skald::problem

@@ -82,6 +82,8 @@ Watch::Ready Watch::look(Readings now) {
   add_node_symptoms(name_, before_, now, symptoms);
   add_shared_symptoms(now, symptoms);
   add(symptoms.take());
+  own_[kRefuted] = refutations_.take(symptoms_, now.now.steady_ms);
+  Refutations::apply(entries(kRefuted), symptoms_);
   const std::vector<Problem> own = tracker_.look(std::exchange(symptoms_, {}), now.now);
   ready.changes = merge(own, now);
   if (!now.has_lease || leased_ms_ == 0) leased_ms_ = now.has_lease ? now.now.wall_ms : 0;
@@ -111,6 +113,12 @@ void Watch::hear(Entry entry, const std::map<NodeId, std::string_view>& values) 
   }
 }
 
+std::vector<std::string_view> Watch::entries(Entry entry) const {
+  std::vector<std::string_view> all{own_[entry]};
+  for (const auto& [node, other] : others_) all.push_back(other.entries[entry]);
+  return all;
+}
+
 void Watch::compare(Other& other) const {
   other.differing = differing_keys(own_[kSettings], other.entries[kSettings]);
   std::erase_if(other.differing, is_of_definition);
@@ -125,10 +133,8 @@ std::vector<std::string> Watch::take_settings(const Digests& digests) {
 }
 
 void Watch::add_shared_symptoms(const Readings& now, Symptoms& to) {
-  std::vector<std::string_view> clients{own_[kClients]};
   std::map<std::string_view, std::string> differing;  // the nodes, by key
   for (const auto& [node, other] : others_) {
-    clients.push_back(other.entries[kClients]);
     for (const std::string& key : other.differing) differing[key] += ", " + other.report.name;
   }
   for (const auto& [key, nodes] : differing)
@@ -141,7 +147,7 @@ void Watch::add_shared_symptoms(const Readings& now, Symptoms& to) {
     });
   }
   // A node that is cut off would miss the clients of the others.
-  if (now.has_lease) fleets_.look(clients, now.now.steady_ms, to);
+  if (now.has_lease) fleets_.look(entries(kClients), now.now.steady_ms, to);
 }
 
 void Watch::tell(std::vector<Problem> own, const Readings& now) {

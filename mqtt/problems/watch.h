@@ -22,6 +22,7 @@
 
 #include "config/base/result.h"
 #include "mqtt/problems/readings.h"
+#include "mqtt/problems/refutations.h"
 
 namespace skald::problem {
 
@@ -68,9 +69,9 @@ class Watch {
   std::uint64_t messages_dropped() const { return messages_dropped_; }
 
  private:
-  enum Entry : std::uint8_t { kProblems, kClients, kSettings, kEntries };
+  enum Entry : std::uint8_t { kProblems, kClients, kSettings, kRefuted, kEntries };
   static constexpr std::array<std::string_view, kEntries> kKeys = {
-      "watch.problems", "watch.clients", "watch.settings"};
+      "watch.problems", "watch.clients", "watch.settings", "watch.refuted"};
 
   struct Report {
     std::string name{};
@@ -88,6 +89,8 @@ class Watch {
     std::vector<std::string> differing;  // keys of settings
   };
 
+  /// Those of all nodes, beginning with its own.
+  std::vector<std::string_view> entries(Entry entry) const;
   void compare(Other& other) const;
   void hear(Entry entry, const std::map<NodeId, std::string_view>& values);
   std::vector<std::string> take_settings(const Digests& digests);
@@ -105,6 +108,7 @@ class Watch {
   Readings before_;
   Tracker tracker_;
   Fleets fleets_;
+  Refutations refutations_;
   std::array<std::string, kEntries> own_;
   Report told_;
   std::uint64_t told_ms_ = 0;

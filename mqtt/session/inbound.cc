@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "config/base/assert.h"
+#include "config/problems/kinds.h"
 #include "config/queues.h"
 #include "mqtt/codec/encoder.h"
 #include "mqtt/codec/reasons.h"
@@ -76,6 +77,7 @@ Session::Step Session::on_publish(const codec::Frame& frame, mqtt::TimeMs now_ms
     if (refusal == ReasonCode::topic_name_invalid && !is_v5()) {
       return fail(refusal, "topic name invalid");  // 3.x can refuse only by closing
     }
+    if (!is_v5() && publish.qos != QoS::at_most_once) lose_reserved(publish.topic);
     acknowledge(refusal);
     return {Event::handled, 0};
   }
@@ -84,6 +86,13 @@ Session::Step Session::on_publish(const codec::Frame& frame, mqtt::TimeMs now_ms
   if (publish.qos == QoS::exactly_once && persistent_) note_accepted(publish.packet_id, sequence);
   hand_out(publish, sequence, now_ms);
   return {Event::publish, 0};
+}
+
+/// Counts a publish to a reserved topic, which MQTT 3 must acknowledge.
+void Session::lose_reserved(std::string_view topic) {
+  ++counters_->dropped[mqtt::Drop::denied];
+  workspace_->symptoms.add(problem::Kind::messages_lost, tenant_, {client_id_, "reserved topics"},
+                           [&] { return "it may not publish to " + problem::shown(topic); });
 }
 
 /// Fills in the contents of Event::publish.

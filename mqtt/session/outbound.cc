@@ -202,12 +202,14 @@ inline void Session::count_delivery(const mqtt::PublicationView& publication,
 /// Counts and traces a message that the client will not get.
 void Session::lose(const Loss& why, const trace::Message& message) {
   ++counters_->dropped[why.reason];
-  if (&why != &kExpired) {
+  if (&why == &kWithheld) {
+    workspace_->receive_rights->report_withheld(*this, message.topic);
+  } else if (&why != &kExpired) {
     const bool was_promised = &why != &kQos0Slow && message.qos != QoS::at_most_once;
     const problem::Kind kind = &why == &kNotAuthorized ? problem::Kind::access_denied
                                : was_promised          ? problem::Kind::messages_dropped
                                                        : problem::Kind::messages_skipped;
-    workspace_->symptoms.add(kind, tenant_, client_id_, [&] {
+    workspace_->symptoms.add(kind, tenant_, {client_id_, label_of(why.reason)}, [&] {
       return "a message on " + problem::shown(message.topic) + " is not delivered: " + why.words;
     });
   }

@@ -571,6 +571,7 @@ class Session {
     awaits_rights_ |= decision == auth::Decision::unknown;
     return decision;
   }
+  void lose_reserved(std::string_view topic);
   codec::ReasonCode judge_connect();
   codec::ReasonCode judge_will(const codec::Will& will) const;
   void tell_limits(codec::Connack& connack);

@@ -112,7 +112,8 @@ Stored Session::send_stored(WireForms& forms, const Delivery& delivery, Seq seq)
   if (const auth::Decision right = right_to(forms.publication().topic);
       right != auth::Decision::allowed) {
     if (right == auth::Decision::unknown) return Stored::no_room;  // it stays in the inbox
-    lose(kNotAuthorized, forms.publication());
+    lose(forms.publication().info.qos == codec::QoS::at_most_once ? kNotAuthorized : kWithheld,
+         forms.publication());
     return finish_unsent(seq, inbox::Receipt::Outcome::not_authorized);
   }
   const bool repeated = out.sent_before(seq);

@@ -49,6 +49,7 @@ struct Loss {
 };
 inline constexpr Loss kNotAuthorized{mqtt::Drop::not_authorized,
                                      "the client has no right to the topic"};
+inline constexpr Loss kWithheld = kNotAuthorized;  // the same for a stored message
 inline constexpr Loss kQos0Slow{mqtt::Drop::qos0_slow,
                                 "the client takes messages too slowly, and this has QoS 0"};
 inline constexpr Loss kTooLarge{mqtt::Drop::too_large,
@@ -68,6 +69,8 @@ class ReceiveRights {
   /// If this returns `unknown`, the session should ask again after Session::rights_known() is
   /// called.
   virtual auth::Decision decide_delivery(const Session& session, std::string_view topic) = 0;
+  /// Tells that a stored message of QoS 1 or 2 is dropped, because decide_delivery() has denied it.
+  virtual void report_withheld(const Session& session, std::string_view topic) = 0;
 };
 
 /// Takes the acks of claims (Session::send_claim). One per loop; outlives the sessions.

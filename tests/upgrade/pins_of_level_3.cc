@@ -138,7 +138,9 @@ void pin_records_and_reports() {
 struct PinnedGossip {
   PinnedGossip& gossip() { return *this; }
   PinnedGossip& states() { return *this; }
-  void set(std::string_view key, std::string_view value) { pin(std::string(key), value); }
+  void set(std::string_view key, std::string_view value) {
+    if (key != "watch.refuted") pin(std::string(key), value);  // 1.2.0 does not read that one
+  }
   std::map<NodeId, std::string_view> live_entries(std::string_view) { return {}; }
 };
 

@@ -27,7 +27,7 @@ export const kFigures = {
     Sent: kSent,
     Waiting: "Messages in persistent sessions, also those of bridges, and in work queues. Flows shows the lag of rules and sinks.",
     Retained: "Topics whose last retained message is kept for new subscribers.",
-    Dropped: "Messages that a receiver should have got, but did not: it was too slow, a queue was full or purged, its session ended, or they expired.",
+    Dropped: "Messages that a receiver should have got, but did not: it was too slow, a queue was full or purged, its session ended, they expired, or their publish was denied but acknowledged.",
     Denied: "Publishes and subscriptions for which a client had no right. Access lists them under Denials.",
     "Failed logins": "Connections that were refused for a wrong name, password or token.",
   },

@@ -48,7 +48,7 @@ struct NodeInfo {
   std::string zone{};
   bool reload_failed = false;  ///< its last reload has failed
   bool other_files = false;    ///< its configuration or user files differ from the asked node's
-  bool denies = false;         ///< it sees the problem access_denied
+  bool denies = false;         ///< it sees the problem access_denied or messages_lost
   /// The worst of its certificates and revocation lists: "valid", "expiring" or "expired". Empty if
   /// unknown.
   std::string certificates{};

@@ -17,6 +17,10 @@ Status check_kind(const std::string& kind) {
 }
 
 std::string listed_text(problem::Threshold threshold) {
+  if (threshold.subjects > 1) {
+    return "after " + std::to_string(threshold.repeats) + " cases each of " +
+           std::to_string(threshold.subjects) + " clients";
+  }
   if (threshold.events > 1 && threshold.lasts_s == 0)
     return "after " + std::to_string(threshold.events) + " cases";
   if (threshold.events == 1) return "as soon as it happens";
@@ -87,7 +91,7 @@ void add_problems(const problem::Watch& watch, ClusterStatus& status) {
     };
     node.reload_failed = sees(Kind::reload_failed);
     node.other_files = watch.has_other_settings(node.id);
-    node.denies = sees(Kind::access_denied);
+    node.denies = sees(Kind::access_denied) || sees(Kind::messages_lost);
     node.certificates = sees(Kind::certificate_expired)   ? "expired"
                         : sees(Kind::certificate_expires) ? "expiring"
                                                           : "valid";

@@ -18,6 +18,7 @@
 #include "mqtt/broker/connections/stalled_clients.h"
 #include "mqtt/broker/connections/tenant_limits.h"
 #include "mqtt/broker/definitions/file_edits.h"
+#include "mqtt/broker/definitions/filter_watch.h"
 #include "mqtt/broker/direct/fleet_commands.h"
 #include "mqtt/broker/direct/receipt_calls.h"
 #include "mqtt/broker/loop/idle_mode.h"
@@ -92,6 +93,7 @@ struct BrokerParts {
   DeclaredQueues declared{loop, queues};
   DeclaredStreams streams{loop, inbox, queues};
   FileEdits edits{loop, declared, streams};
+  FilterWatch filters{loop, traffic};
   StreamFetches fetches{loop};
   Histories histories{loop, fetches};
   JournalCalls journal{loop, inbox, queues, histories};

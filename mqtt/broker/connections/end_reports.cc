@@ -80,7 +80,8 @@ void note_refusal(const Connection& client, LoopState& loop) {
                known_tenant_of_refused(client, loop), why, detail);
 }
 
-/// The same for a client that was let in. Only ends that no sound client meets count.
+/// The same for a client that was let in. Only ends that no sound client meets count, and
+/// timeouts, whose kind waits until they repeat.
 void note_end(const Connection& client, LoopState& loop) {
   constexpr std::pair<End, const char*> kEnds[] = {{End::malformed, "malformed"},
                                                    {End::protocol_error, "protocol_error"},
@@ -91,6 +92,14 @@ void note_end(const Connection& client, LoopState& loop) {
                                                    {End::server_busy, "server_busy"},
                                                    {End::internal, "internal"}};
   const Session& session = client.session();
+  if (session.end() == End::keep_alive && !client.peer().own) {
+    loop.workspace.symptoms.add(problem::Kind::clients_time_out, session.tenant(),
+                                {session.client_id(), "keep-alive"}, [&] {
+                                  return "it has fallen silent at " + client.peer().address +
+                                         ", with a keep-alive of " +
+                                         std::to_string(session.keep_alive_s()) + " s";
+                                });
+  }
   for (const auto& [end, name] : kEnds) {
     if (session.end() != end) continue;
     loop.workspace.symptoms.add(problem::Kind::clients_closed, session.tenant(), name, [&] {

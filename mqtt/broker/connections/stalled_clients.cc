@@ -21,9 +21,9 @@ void StalledClients::look_at(Connection& connection) {
   const bool is_new = connection.stall.look(session.stalled_at());
   if (was_stalled && !connection.stall.is_stalled()) --stalled_;
   if (connection.stall.is_stalled()) {
-    loop_.workspace.symptoms.add(problem::Kind::client_stalled, session.tenant(),
-                                 session.client_id(),
-                                 "it is connected, but has acknowledged nothing for over a minute");
+    loop_.workspace.symptoms.add(
+        problem::Kind::client_stalled, session.tenant(), {session.client_id(), "no acks"},
+        [] { return "it is connected, but has acknowledged nothing for over a minute"; });
   }
   if (!is_new) return;
   ++stalled_;

@@ -205,6 +205,39 @@ auth::Explanation LoopRights::explain(const auth::Identity& identity, Action act
   return auth::explain(*authorizer_.directory(), identity, action, client_id, topic);
 }
 
+/// Names the rules that the client shares with others.
+std::string LoopRights::cause_of_denial(LoopClient& client, const char* why) const {
+  if (why != nullptr) return why;
+  if (client.access().service) return "the HTTP service for rights";
+  if (client.identity()->given) return "rules that come with logins";
+  const auth::Policy policy = authorizer_.directory()->policy_of_user(*client.identity());
+  return policy.roles.empty() ? "rules in files" : "role " + std::string(policy.roles);
+}
+
+void LoopRights::report_loss(LoopClient& client, std::string_view topic, const char* why) {
+  const std::string_view tenant = client.identity()->tenant;
+  ++loop_.stats.of(tenant).traffic.dropped[mqtt::Drop::denied];
+  loop_.workspace.symptoms.add(problem::Kind::messages_lost, tenant,
+                               {client.client_id(), cause_of_denial(client, why)},
+                               [&] { return "it may not publish to " + problem::shown(topic); });
+}
+
+/// Some rights are known only while the client is connected. Its inbox then takes all that its
+/// filters match, so a denial is no sign of a change.
+void LoopRights::report_withheld(const session::Session& session, std::string_view topic) {
+  LoopClient& client = LoopClient::of(session);
+  const auth::Identity& identity = *client.identity();
+  const std::string cause = cause_of_denial(client, nullptr);
+  const auto add = [&](problem::Kind kind) {
+    loop_.workspace.symptoms.add(kind, identity.tenant, {client.client_id(), cause}, [&] {
+      return "it may not receive a message on " + problem::shown(topic) + " that has waited for it";
+    });
+  };
+  add(problem::Kind::access_denied);
+  if (!may_receive(identity.tenant, identity.user, client.client_id(), topic))
+    add(problem::Kind::messages_lost);
+}
+
 void LoopRights::report_denial(LoopClient& client, Action action, std::string_view topic,
                                const char* why) {
   const auth::Identity& identity = *client.identity();
@@ -218,7 +251,8 @@ void LoopRights::report_denial(LoopClient& client, Action action, std::string_vi
   }
   const bool publishes = action == Action::publish;
   loop_.workspace.symptoms.add(
-      problem::Kind::access_denied, identity.tenant, client.client_id(), [&] {
+      problem::Kind::access_denied, identity.tenant,
+      {client.client_id(), cause_of_denial(client, why)}, [&] {
         return (identity.user.empty() ? "an anonymous client"
                                       : "the user " + problem::shown(identity.user)) +
                (publishes ? " may not publish to " : " may not subscribe to ") +

@@ -94,12 +94,15 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
   /// Counts, samples, logs and traces a denial. `why` is null if decide() has denied it.
   void report_denial(LoopClient& client, auth::Action action, std::string_view topic,
                      const char* why = nullptr);
+  /// Also counts the drop of a denied publish that is acknowledged, as in MQTT 3.
+  void report_loss(LoopClient& client, std::string_view topic, const char* why);
   const Denials& denials() const { return denials_; }
   /// Asks the HTTP service whether the client may use the topics in its next packet. If the result
   /// is `goes_on`, the caller must wait for Connection::rights_known(), and then try again.
   /// Requires: Access::service is set.
   Wait await(LoopClient& client, std::span<const auth::TopicUse> uses);
   auth::Decision decide_delivery(const session::Session& session, std::string_view topic) override;
+  void report_withheld(const session::Session& session, std::string_view topic) override;
 
   /// Checks whether the will of a closed connection may be published. If the result is `unknown`,
   /// `done` gets the decision within a second. If the HTTP service does not answer in time, its
@@ -120,6 +123,7 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
   void tick();
 
  private:
+  std::string cause_of_denial(LoopClient& client, const char* why) const;
   const char* misses_dead_letters(std::string_view tenant, std::string_view filter);
   void warn_of_near_miss(std::string_view tenant, std::string_view client_id,
                          std::string_view filter, const dist::QueueReceiver& declared);

@@ -44,7 +44,7 @@ void LoopStats::dropped(mqtt::Drop reason, std::string_view tenant, std::string_
   of(tenant).traffic.dropped[reason] += count;
   symptoms_.add(qos == codec::QoS::at_most_once ? problem::Kind::messages_skipped
                                                 : problem::Kind::messages_dropped,
-                tenant, subject, why);
+                tenant, {subject, label_of(reason)}, [why] { return why; });
 }
 
 /// Sessions count without telling anybody. Comparing once a second is cheaper than a mark for each

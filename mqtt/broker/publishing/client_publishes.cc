@@ -108,8 +108,10 @@ bool ClientPublishes::admits_delay(Connection& from, mqtt::PublicationView& publ
       from.close_without_rights();
       return false;
     }
-    loop_.rights.report_denial(from, auth::Action::publish, topic,
-                               is_reserved ? "the topic is reserved" : nullptr);
+    const char* const why = is_reserved ? "the topic is reserved" : nullptr;
+    loop_.rights.report_denial(from, auth::Action::publish, topic, why);
+    if (!session.is_v5() && publication.info.qos != QoS::at_most_once)
+      loop_.rights.report_loss(from, topic, why);
     return refuse(from, publication, ReasonCode::not_authorized,
                   "the client has no right to publish it");
   }

@@ -87,6 +87,7 @@ BOOST_AUTO_TEST_CASE(topics_get_the_prefix_of_the_other_side) {
   BOOST_TEST((world.brokers[Side::remote].published == out));
   BOOST_TEST((world.brokers[Side::local].published == in));
   BOOST_TEST(world.bridge().passage(Side::remote).dropped == 1);
+  BOOST_TEST(world.bridge().passage(Side::remote).lost == 1);
   BOOST_TEST(world.brokers[Side::remote].idle());
 }
 
@@ -131,6 +132,7 @@ BOOST_AUTO_TEST_CASE(a_message_that_is_refused_for_good_does_not_stop_the_others
   BOOST_REQUIRE_EQUAL(remote.published.size(), 1);
   BOOST_TEST(remote.published[0].payload == "3");
   BOOST_TEST(world.bridge().passage(Side::local).dropped == 2);
+  BOOST_TEST(world.bridge().passage(Side::local).lost == 2);
   BOOST_TEST(world.brokers[Side::local].idle());
   BOOST_TEST(world.logged("not_authorized"));
 }

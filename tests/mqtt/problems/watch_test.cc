@@ -178,6 +178,46 @@ BOOST_FIXTURE_TEST_CASE(clients_that_change_their_node_have_not_vanished, Nodes)
   BOOST_TEST(told == "2+clients 2-clients ");
 }
 
+BOOST_FIXTURE_TEST_CASE(a_bridge_that_drops_acknowledged_messages_is_an_error, Nodes) {
+  nodes[0].readings.bridges = {{.name = "cloud", .dropped = 5}};
+  pass(3);
+  BOOST_TEST(list() == "messages_skipped \"bridge cloud\"");
+  nodes[0].readings.bridges[0].lost = 5;
+  pass(3);
+  BOOST_TEST(list().starts_with("messages_dropped \"bridge cloud\""));
+}
+
+BOOST_FIXTURE_TEST_CASE(a_sink_that_finds_no_field_in_many_messages_is_an_error, Nodes) {
+  nodes[0].readings.sinks = {{.name = "influx", .lost = 9, .lost_topic = "devices/7"}};
+  pass(3);
+  BOOST_TEST(list() == "");
+  nodes[0].readings.sinks[0].lost = 10;
+  pass(3);
+  BOOST_TEST(list() == "messages_lost \"sink influx\"");
+}
+
+BOOST_FIXTURE_TEST_CASE(a_flood_of_causes_is_bounded, Nodes) {
+  int client = 0;
+  pass(30, [&](Symptoms& to) {
+    for (int i = 0; i < 3000; ++i) {
+      to.add(Kind::access_denied, "red", {std::to_string(++client), std::to_string(i % 100)},
+             [] { return "denied"; });
+    }
+    BOOST_TEST(Symptoms(to).take().size() <= 2 * kSubjectsMax + 1);
+  });
+  BOOST_TEST(nodes[2].watch.problems().size() <= 2 * kSubjectsMax + 1);
+}
+
+/// A node of 1.2.0 may have the clients that feed the new filter.
+BOOST_AUTO_TEST_CASE(no_filter_is_judged_while_a_node_tells_no_refutations) {
+  std::vector<Symptom> symptoms{{{Kind::filter_misses, "red", "queue jobs"}, "", 1}};
+  const std::string own = Refutations().take(symptoms, 1000);
+  Refutations::apply({own, own}, symptoms);
+  BOOST_TEST(symptoms.size() == 1U);
+  Refutations::apply({own, ""}, symptoms);
+  BOOST_TEST(symptoms.empty());
+}
+
 BOOST_FIXTURE_TEST_CASE(a_budget_must_keep_filling_up_for_a_quarter_of_an_hour, Nodes) {
   const auto forecast = [this](std::uint64_t full_in_s) {
     tenant::BudgetOutlook disk;

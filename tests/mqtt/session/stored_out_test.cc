@@ -224,6 +224,7 @@ BOOST_AUTO_TEST_CASE(finished_unsent) {
     auth::Decision decide_delivery(const Session&, std::string_view) override {
       return may ? auth::Decision::allowed : auth::Decision::denied;
     }
+    void report_withheld(const Session&, std::string_view) override {}
     bool may = true;
   };
   struct Case {

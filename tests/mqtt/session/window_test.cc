@@ -125,6 +125,7 @@ BOOST_AUTO_TEST_CASE(queue_limits) {
 struct Rights final : ReceiveRights {
   std::string forbidden;
   std::string unknown;
+  void report_withheld(const Session&, std::string_view) override {}
   auth::Decision decide_delivery(const Session&, std::string_view topic) override {
     if (topic == unknown) return auth::Decision::unknown;
     return topic == forbidden ? auth::Decision::denied : auth::Decision::allowed;
