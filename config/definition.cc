@@ -161,6 +161,16 @@ Definitions definitions_of(Options options) {
   return all;
 }
 
+std::vector<std::string> defaults_given(const Options& options, const DefinitionId& id,
+                                        const Definition& definition) {
+  const auto found = options.given_keys.of.find(id.path());
+  if (found == options.given_keys.of.end()) return {};
+  std::vector<std::string> all = found->second;
+  std::erase_if(all, [&definition](const std::string& key) { return definition.contains(key); });
+  std::ranges::sort(all);
+  return all;
+}
+
 Status add_table(Options& options, const DefinitionId& id, const Definition& definition) {
   if (id.kind == DefinitionKind::tenant) {
     options.tenants.push_back({id.name, settings_in(definition)});

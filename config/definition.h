@@ -56,6 +56,10 @@ std::vector<std::string> differing_keys(const Definition& one, const Definition&
 
 /// Of two tables with one name, it takes the first.
 Definitions definitions_of(Options options);
+/// The keys that the definition's table sets to their default values, sorted. `definition` is that
+/// of definitions_of().
+std::vector<std::string> defaults_given(const Options& options, const DefinitionId& id,
+                                        const Definition& definition);
 /// Appends the table. Fails for an unknown key, or a value that the key does not allow.
 Status add_table(Options& options, const DefinitionId& id, const Definition& definition);
 /// Options with only this table. Requires: add_table() accepts it.

@@ -170,6 +170,8 @@ class Loader {
     loaded_.options.tenants = std::move(accounts.tenants);
     for (const Setting& setting : settings.all) {
       if (!is_account_section(setting.section)) apply(setting);
+      if (setting.section == kTenantSection)
+        note_given({DefinitionKind::tenant, {}, settings.tenants[setting.listener]}, setting.name);
     }
   }
 
@@ -260,6 +262,7 @@ class Loader {
     if (errors_.empty()) check_cluster(loaded_, errors_);
     if (!errors_.empty()) return all_errors();
     warn_of_ignored();
+    note_given_keys();
     return std::move(loaded_);
   }
 
@@ -295,6 +298,29 @@ class Loader {
   }
 
  private:
+  void note_given(const DefinitionId& id, std::string_view key) {
+    loaded_.options.given_keys.of[id.path()].emplace_back(key);
+  }
+
+  /// For all definitions but tenants, whose keys have no origins.
+  void note_given_keys() {
+    const auto note = [this](const DefinitionId& id, std::size_t index) {
+      for (const Key* key : keys_of(id.kind)) {
+        if (loaded_.origins.contains(path_of(key->section, key->name, index)))
+          note_given(id, key->name);
+      }
+    };
+    note({DefinitionKind::backup}, 0);
+    each_named_section(loaded_.options, [&note](std::string_view section, const auto& tables) {
+      auto id = DefinitionId::of_path(std::string(section) + "//");
+      for (std::size_t i = 0; id && i < tables.size(); ++i) {
+        id->name = tables[i].name;
+        if constexpr (requires { tenant_of(tables[i]); }) id->tenant = tenant_of(tables[i]);
+        note(*id, i);
+      }
+    });
+  }
+
   Error all_errors() const {
     std::string message;
     for (std::size_t i = 0; i < std::min(errors_.size(), kMaxReportedErrors); ++i) {

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -471,6 +472,14 @@ struct AllStoresOptions {
   bool operator==(const AllStoresOptions&) const = default;
 };
 
+/// The keys that each definition's table has, also those with their default values, by
+/// DefinitionId::path(). As with Place, all compare equal.
+struct GivenKeys {
+  std::map<std::string, std::vector<std::string>> of;
+
+  bool operator==(const GivenKeys&) const { return true; }
+};
+
 struct Options {
   // Defined in options.cc, because each takes long to compile.
   Options();
@@ -500,6 +509,7 @@ struct Options {
   std::vector<SecretOptions> secrets;
   std::vector<UserOptions> users;
   std::vector<TenantOptions> tenants;  // sorted by name
+  GivenKeys given_keys;
 
   bool operator==(const Options&) const;
 };

@@ -74,6 +74,7 @@ class LoopActor final : public Pinned, private Loop::Client, private broker::Sha
   setup::FileRef file() const override { return node_.tenant_rules.newest()->file; }
   bool has_file_outcome() const override { return node_.file_outcome.newest() != nullptr; }
   std::set<NodeId> members() const override { return node_.author().members; }
+  std::uint32_t level() const override { return node_.level; }
   std::uint32_t nodes() const override { return node_.nodes; }
   std::uint64_t delay_us(NodeId node) const override;
   std::uint64_t silent_us(NodeId node) const override;

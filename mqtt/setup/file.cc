@@ -38,6 +38,11 @@ State File::own(const Id& id) const {
   return found == tables.end() ? State() : found->second;
 }
 
+Keys File::defaults_of(const Id& id) const {
+  const auto found = definitions.find(id);
+  return found == definitions.end() ? Keys() : config::defaults_given(options, id, found->second);
+}
+
 bool File::only_implies(const Id& id) const {
   if (!definitions.contains(id)) return false;
   return id.kind == Kind::backup ? options.backup.schedule.text.empty() : !tables.contains(id);

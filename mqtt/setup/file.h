@@ -14,6 +14,8 @@ struct File {
 
   /// The table as the file has it, with its secrets and paths.
   State own(const Id& id) const;
+  /// The keys that the table sets to their default values, which its definition therefore lacks.
+  Keys defaults_of(const Id& id) const;
   /// True if the file needs the definition to exist, but says nothing about its keys: it has users
   /// of a tenant without a table, or a backup directory without a schedule.
   bool only_implies(const Id& id) const;

@@ -13,8 +13,8 @@ Definitions after_edits(const File& file, const records::Table& table, const Aut
     all.merge(all_of(table, kind));
   const auto take = [&](const Id& id, const State& said) {
     if (!is_obeyed_by_nodes(id)) return;
-    const Result<Merged> merged =
-        merge(id, said, find(table, id), origin_in(table, id), author, file.only_implies(id));
+    const Result<Merged> merged = merge(id, said, find(table, id), origin_in(table, id), author,
+                                        file.only_implies(id), file.defaults_of(id));
     if (merged) merged->state ? void(all[id] = *merged->state) : void(all.erase(id));
   };
   for (const auto& [id, said] : file.definitions) take(id, said);

@@ -32,6 +32,12 @@ std::string encoded(Kind kind, Definition definition) {
   return kDefinitionFormat.encode(kNoLevel, Pairs(definition.begin(), definition.end()));
 }
 
+/// At the lowest level that has all its values. So a command needs no level to keep them.
+std::string encoded(const Origin& origin) {
+  const auto has_defaults = [](const Origin::File& one) { return one.defaults.has_value(); };
+  return kOriginFormat.encode(std::ranges::any_of(origin.files, has_defaults) ? 4 : 3, origin);
+}
+
 State decoded(Kind kind, std::string_view value) {
   if (value.empty()) return std::nullopt;
   if (kind == Kind::role) {
@@ -128,8 +134,7 @@ void store(const records::Table& table, const Id& id, const State& state, Origin
     keep_former_topics(before.value_or(Definition{}), state.value_or(Definition{}),
                        origin.former_topics);
   }
-  replace(records::key_of(records::Kind::origin, id.path()),
-          kOriginFormat.encode(kNoLevel, origin));
+  replace(records::key_of(records::Kind::origin, id.path()), encoded(origin));
 }
 
 std::size_t bytes_of(const records::Changes& changes) {
@@ -153,7 +158,7 @@ std::string restored(std::string_view key, std::string_view value, const File& o
     auto origin = kOriginFormat.decode<Origin>(value);
     if (named != file.end() || !origin) return {};
     origin->files.clear();
-    return kOriginFormat.encode(kNoLevel, *origin);
+    return encoded(*origin);
   }
   State state = decoded(id->kind, value);
   if (named != file.end()) {

@@ -20,6 +20,8 @@ using Kind = config::DefinitionKind;
 /// Empty if there is no such definition.
 using State = std::optional<Definition>;
 
+using Keys = std::vector<std::string>;
+
 /// A command with more bytes of changes than this is split, between two definitions.
 inline constexpr std::size_t kBatchBytes = 64 << 10;
 
@@ -39,8 +41,13 @@ struct Origin {
     NodeId node;
     std::uint64_t revision = 0;  ///< the file has followed the edits up to this one
     Digests digests{};           ///< empty: the table was removed
+    /// See setup::File::defaults_of(). Unknown until the node has read the table at level 4.
+    std::optional<Keys> defaults{};
 
-    void fields(auto& f) { f(node.value, revision, digests); }
+    void fields(auto& f) {
+      f(node.value, revision, digests);
+      if (f.since(4)) f(defaults);
+    }
   };
   struct Edit {
     std::uint64_t revision = 0;

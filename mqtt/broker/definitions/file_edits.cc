@@ -5,7 +5,6 @@
 #include "config/sinks.h"
 #include "mqtt/auth/listed_names.h"
 #include "mqtt/records/state.h"
-#include "mqtt/setup/merge.h"
 
 namespace skald::broker {
 namespace {
@@ -14,6 +13,9 @@ namespace {
 constexpr mqtt::TimeMs kLookEveryMs = 1000;
 /// The maximum time for which clients wait at startup.
 constexpr mqtt::TimeMs kHoldClientsMs = 30'000;
+/// The files of former members count for this long, so that a node which replaces one has merged
+/// its own file by then.
+constexpr mqtt::TimeMs kForgetFilesMs = 60'000;
 
 setup::Id id_of(const config::QueueOptions& queue) {
   return {setup::Kind::queue, std::string(config::tenant_of(queue)), queue.name};
@@ -29,9 +31,16 @@ void FileEdits::set(setup::FileRef file) {
   is_due_ = is_new_ = true;
 }
 
+setup::Author FileEdits::author() const {
+  return {loop_.node.epoch.node, loop_.node.in_memory_sessions != nullptr,
+          loop_.node.shared.members(), level_};
+}
+
 bool FileEdits::is_pending(const setup::Id& id, const setup::Definition& said) {
   if (id.kind == setup::Kind::tenant || id.kind > setup::Kind::sink) return false;
-  if (!setup::is_merged(said, setup::origin_in(table(), id), loop_.node.epoch.node)) return true;
+  if (!setup::is_merged(said, setup::origin_in(table(), id), {loop_.node.epoch.node},
+                        file_->defaults_of(id)))
+    return true;
   return id.kind == setup::Kind::sink && setup::find(table(), id) &&
          !states_.exists(id_of(config::queue_of(config::options_with(id, said).sinks.front())));
 }
@@ -57,7 +66,12 @@ void FileEdits::tick() {
   is_due_ |= records::revision_of(table()) != revision_ || (is_new_ && !waits_);
   if (loop_.now_ms < looked_ms_ + kLookEveryMs) return;
   looked_ms_ = loop_.now_ms;
-  is_due_ |= waits_ || states_.has_news();
+  if (std::set<NodeId> members = loop_.node.shared.members(); members != members_) {
+    members_ = std::move(members);
+    forget_ms_ = loop_.now_ms + kForgetFilesMs;
+  }
+  is_due_ |= waits_ || states_.has_news() || level_ != loop_.node.shared.level() ||
+             (forget_ms_ && *forget_ms_ <= loop_.now_ms);
 }
 
 void FileEdits::on_stored(bool is_stored) {
@@ -70,9 +84,16 @@ void FileEdits::look() {
   // Without the serve lease, this node's records and routes may be stale.
   if (loop_.index != 0 || is_storing_ || !loop_.node.shared.leases().may_act()) return;
   revision_ = records::revision_of(table());
+  level_ = loop_.node.shared.level();
+  const bool forgets =
+      forget_ms_ && *forget_ms_ <= loop_.now_ms && members_ == loop_.node.shared.members();
   Pass pass{{file_}};
   if (file_->options.node.role == config::NodeRole::core) {
     for (const auto& [id, said] : file_->definitions) merge(id, said, pass);
+    if (forgets) {
+      for (const setup::Id& id : setup::left_to_former_members(*file_, table(), author()))
+        merge(id, {}, pass);
+    }
     if (is_new_) {
       for (const setup::Id& id : setup::removed_from(*file_, table(), loop_.node.epoch.node))
         merge(id, {}, pass);
@@ -89,6 +110,7 @@ void FileEdits::look() {
   waits_ = pass.waits || is_storing_;
   loop_.ready.records = std::move(pass.changes);
   if (waits_) return;
+  if (forgets) forget_ms_.reset();
   waits_ = pass.retries;
   if (states_.has_news()) {  // of one that is no longer wanted
     states_.forget();
@@ -102,20 +124,19 @@ void FileEdits::merge(const setup::Id& id, const setup::State& said, Pass& pass)
   const setup::State stored = setup::find(table(), id);
   const setup::State* const present = id.holds_messages() && said ? states_.find(id) : &stored;
   if (present == nullptr) return await(id, pass);
-  const NodeId self = loop_.node.epoch.node;
+  const setup::Keys defaults = file_->defaults_of(id);
   const setup::Origin origin = setup::origin_in(table(), id);
-  if (setup::is_merged(said, origin, self)) {
+  if (said &&
+      setup::is_merged(said, origin, {.node = loop_.node.epoch.node, .level = level_}, defaults)) {
     if (*present && file_->only_implies(id)) return;
-    if (std::string why = setup::conflict_of(id, *said, *present); !why.empty())
+    if (std::string why = setup::conflict_of(id, *said, *present, defaults); !why.empty())
       pass.outcome.conflicts.push_back(
           {id.title(), why + "; `skald ctl apply FILE` makes the file win", skipped_.contains(id)});
     return;
   }
   if (setup::bytes_of(pass.changes) >= setup::kBatchBytes) return;
   const Result<setup::Merged> merged =
-      setup::merge(id, said, *present, origin,
-                   {self, loop_.node.in_memory_sessions != nullptr, loop_.node.shared.members()},
-                   file_->only_implies(id));
+      setup::merge(id, said, *present, origin, author(), file_->only_implies(id), defaults);
   if (!merged) {
     const std::string& why = merged.error().message;
     return pass.outcome.conflicts.push_back({id.title(), why.substr(id.title().size() + 2), true});

@@ -9,7 +9,7 @@
 #include <set>
 
 #include "mqtt/broker/definitions/declared_states.h"
-#include "mqtt/setup/file.h"
+#include "mqtt/setup/merge.h"
 
 namespace skald::broker {
 
@@ -38,6 +38,7 @@ class FileEdits {
   };
 
   const records::Table& table() const { return *loop_.authority.directory().records(); }
+  setup::Author author() const;
   bool is_pending(const setup::Id& id, const setup::Definition& said);
   void look();
   void merge(const setup::Id& id, const setup::State& said, Pass& pass);
@@ -50,6 +51,9 @@ class FileEdits {
   setup::FileRef file_;
   std::set<setup::Id> skipped_;  // whose edits in this file have conflicted
   std::uint64_t revision_ = 0;   // of the records at the last comparison
+  std::uint32_t level_ = 0;      // of the cluster at the last comparison
+  std::set<NodeId> members_;
+  std::optional<mqtt::TimeMs> forget_ms_;  // when the files of former members are forgotten
   mqtt::TimeMs looked_ms_ = 0;
   mqtt::TimeMs started_ms_ = 0;
   bool is_due_ = false;

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "config/base/ids.h"
+#include "config/base/release.h"
 #include "config/base/wall_time.h"
 #include "config/options.h"
 #include "kv/range/descriptor.h"
@@ -103,6 +104,8 @@ class Shared {
   virtual bool has_file_outcome() const = 0;
   /// See setup::Author.
   virtual std::set<NodeId> members() const { return {}; }
+  /// The cluster's level, as far as this node knows it.
+  virtual std::uint32_t level() const { return kOldestLevel; }
   /// The number of connected nodes, including this one.
   virtual std::uint32_t nodes() const { return 1; }
   /// The time since another node was last heard from; ~0 if it is not connected.

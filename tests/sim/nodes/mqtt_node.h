@@ -360,6 +360,7 @@ class MqttNode final : private broker::Shared {
   std::shared_ptr<const setup::File> file() const override { return file_; }
   bool has_file_outcome() const override { return file_outcome != nullptr; }
   std::set<NodeId> members() const override;
+  std::uint32_t level() const override { return level_; }
   std::uint32_t nodes() const override {
     return static_cast<std::uint32_t>(cluster_.in_use().size());
   }
