@@ -281,6 +281,11 @@ class Loader {
     Definitions all = definitions_of(loaded_.options);
     all[{DefinitionKind::backup}];
     if (origin_of_schedule().empty()) all.erase({DefinitionKind::backup});
+    note_given_keys();
+    for (auto& [id, definition] : all) {
+      if (std::ranges::count(defaults_given(loaded_.options, id, definition), "paused") > 0)
+        definition["paused"] = {"false"};
+    }
     std::set<std::string> others;
     if (!loaded_.options.users.empty()) others.insert("[[user]]");
     for (const auto& [path, origin] : loaded_.origins) {

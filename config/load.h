@@ -59,7 +59,7 @@ struct Loaded {
 Result<Loaded> load(const LoadRequest& request);
 
 struct DefinitionsFile {
-  Definitions definitions;
+  Definitions definitions;              ///< unlike other defaults, `paused = false` is kept
   std::set<std::string_view> sections;  ///< theirs, and those that are empty, as in `sink = []`
   std::string left_out;                 ///< names the settings of a node that the file has, too
 };

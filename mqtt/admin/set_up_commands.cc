@@ -149,7 +149,7 @@ class SetUpRun {
   }
 
   Status compare(const DiffSetUp& diff) {
-    const auto wanted = config::load_definitions({diff.file, diff.toml});
+    auto wanted = config::load_definitions({diff.file, diff.toml});
     if (!wanted) return wanted.error();
     if (const Status known = read(false); !known) return known;
     if (!wanted->left_out.empty())
@@ -162,6 +162,7 @@ class SetUpRun {
       answer_.notes.push_back(
           "not pruned, because the file has none: " +
           absl::StrJoin(std::vector<std::string>(spared.begin(), spared.end()), ", "));
+    setup::keep_pauses(wanted->definitions, present_.definitions, answer_.notes);
     return plan(wanted->definitions, diff.prune ? setup::pruned_by(*wanted, present_.definitions)
                                                 : std::vector<setup::Id>());
   }

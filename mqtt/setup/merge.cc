@@ -129,6 +129,8 @@ Result<Merged> merge(const Id& id, const State& table, const State& present, Ori
     next = fits ? *sound : author.is_alone ? completed(id, *table, present) : *present;
     if (const Status may = check_fixed_keys(id, *present, *next); !may) return may.error();
   }
+  if (next && present && present->contains("paused") && std::ranges::count(edited, "paused") == 0)
+    next->insert(*present->find("paused"));
   if (!table || conflict_of(id, *table, next, defaults).empty()) last.revision = origin.revision;
   last.digests = digests_of(table);
   last.defaults = table && author.level >= 4 ? defaults : std::optional<Keys>();

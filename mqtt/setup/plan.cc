@@ -177,6 +177,15 @@ Result<std::vector<Step>> plan(const Definitions& wanted, const std::vector<Id>&
   return planner.finish();
 }
 
+void keep_pauses(Definitions& wanted, const Definitions& present, std::vector<std::string>& notes) {
+  for (auto& [id, definition] : wanted) {
+    const auto found = present.find(id);
+    if (found == present.end() || !found->second.contains("paused")) continue;
+    if (definition.insert(*found->second.find("paused")).second)
+      notes.push_back(id.title() + ": stays paused; `paused = false` in the file resumes it");
+  }
+}
+
 std::vector<Id> pruned_by(const config::DefinitionsFile& wanted, const Definitions& present) {
   std::vector<Id> all;
   for (const auto& [id, definition] : present) {

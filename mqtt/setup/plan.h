@@ -28,6 +28,9 @@ struct Present {
 /// error has a line for each definition that is wrong.
 Result<std::vector<Step>> plan(const Definitions& wanted, const std::vector<Id>& deleted,
                                const Present& present);
+/// Pauses the definitions of a file that are paused in the cluster, unless the file has that key.
+/// Appends a note for each.
+void keep_pauses(Definitions& wanted, const Definitions& present, std::vector<std::string>& notes);
 /// The definitions that `wanted` lacks, of the kinds that it has.
 std::vector<Id> pruned_by(const config::DefinitionsFile& wanted, const Definitions& present);
 
