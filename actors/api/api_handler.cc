@@ -16,6 +16,7 @@
 #include "mqtt/admin/operations/json.h"
 #include "mqtt/admin/operations/ranges.h"
 #include "mqtt/admin/operations/receipts.h"
+#include "mqtt/admin/operations/set_up.h"
 #include "mqtt/admin/operations/streams.h"
 #include "mqtt/admin/operations/topics.h"
 #include "mqtt/auth/authority.h"
@@ -342,6 +343,8 @@ ApiHandler::Reply ApiHandler::take_with(config::ApiToken token, const Request& r
     return now(forbidden(token, "may not publish to this topic"));
   if (sends && !admin::confine_to_topics(*question, token.topics))
     return now(forbidden(token, "may not use this topic or response topic"));
+  if (auto* diff = question->get_if<admin::DiffSetUp>())
+    diff->compares_secrets = config::includes(token.role, config::Role::operate);
   return {{}, std::move(*question), operation, std::move(token)};
 }
 

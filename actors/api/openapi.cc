@@ -146,7 +146,7 @@ json_t* describe(const admin::Descriptor& operation) {
                 operation.is_command() ? "commands" : "questions", "responses", responses);
   admin::Question defaults = operation.question;
   const admin::Parameters parameters = operation.parameters(defaults);
-  if (!operation.is_command()) {
+  if (operation.method() == "GET") {
     json_object_set_new(about, "parameters", query_parameters(parameters));
   } else {
     json_object_set_new(
@@ -162,7 +162,7 @@ json_t* make_document() {
   for (const admin::Descriptor& operation : admin::descriptors()) {
     if (!operation.role) continue;
     const std::string path = "/api/" + std::string(operation.name);
-    const char* const method = operation.is_command() ? "post" : "get";
+    const char* const method = operation.method() == "POST" ? "post" : "get";
     json_object_set_new(paths, path.c_str(), json_pack("{s:o}", method, describe(operation)));
     json_object_set_new(schemas, schema_name(operation).c_str(),
                         schema_of(admin::Answer(operation.answer).record()));

@@ -162,6 +162,7 @@ class SetUpRun {
       answer_.notes.push_back(
           "not pruned, because the file has none: " +
           absl::StrJoin(std::vector<std::string>(spared.begin(), spared.end()), ", "));
+    if (!diff.compares_secrets) setup::hide_secrets(present_, wanted->definitions, answer_.notes);
     setup::keep_pauses(wanted->definitions, present_.definitions, answer_.notes);
     return plan(wanted->definitions, diff.prune ? setup::pruned_by(*wanted, present_.definitions)
                                                 : std::vector<setup::Id>());

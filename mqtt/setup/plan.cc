@@ -1,5 +1,7 @@
 #include "mqtt/setup/plan.h"
 
+#include <absl/strings/str_join.h>
+
 #include <algorithm>
 
 #include "config/base/release.h"
@@ -38,7 +40,8 @@ class Planner {
     const auto found = after_.find(id);
     const State before = found == after_.end() ? State() : found->second;
     Result<Definition> next = valid(id, completed(id, definition, before));
-    if (next) next = admitted(id, *next, before, present_.file->own(id));
+    const State own = present_.has_secrets ? present_.file->own(id) : State();
+    if (next) next = admitted(id, *next, before, own);
     note(!next ? next.error() : before ? check_fixed_keys(id, *before, *next) : Status());
     steps_.push_back({id, before, after_[id] = next ? *next : definition});
   }
@@ -126,12 +129,12 @@ class Planner {
     }
   }
 
-  /// Tries the steps on a copy of the records.
+  /// Tries the steps of tenants and roles on a copy of the records.
   void check_records() {
     const auto table = std::make_shared<records::Table>(*present_.users->records());
     const auth::DirectoryRef users = present_.users->with(table);
     for (const Step& step : steps_) {
-      if (!step.changes() || step.id.holds_messages()) continue;
+      if (!step.changes() || step.id.kind > Kind::role) continue;
       records::Changes changes;
       note(record(step, false, *users, *present_.file, changes));
       for (const records::Change& one : changes) table->set(one.key, one.value);
@@ -183,6 +186,19 @@ void keep_pauses(Definitions& wanted, const Definitions& present, std::vector<st
     if (found == present.end() || !found->second.contains("paused")) continue;
     if (definition.insert(*found->second.find("paused")).second)
       notes.push_back(id.title() + ": stays paused; `paused = false` in the file resumes it");
+  }
+}
+
+void hide_secrets(Present& present, const Definitions& wanted, std::vector<std::string>& notes) {
+  present.has_secrets = false;
+  for (auto& [id, definition] : present.definitions) {
+    const auto found = wanted.find(id);
+    const Keys keys =
+        assume_secrets(id, definition, found == wanted.end() ? Definition() : found->second);
+    if (keys.empty()) continue;
+    notes.push_back(id.title() +
+                    ": not compared without the role operate: the secrets or paths in " +
+                    absl::StrJoin(keys, ", "));
   }
 }
 

@@ -22,6 +22,7 @@ struct Present {
   Definitions definitions;
   auth::DirectoryRef users;  ///< with the records
   FileRef file;
+  bool has_secrets = true;  ///< false after hide_secrets()
 };
 
 /// Returns a step for each of `wanted` and of `deleted`, each after those that it depends on. The
@@ -31,6 +32,10 @@ Result<std::vector<Step>> plan(const Definitions& wanted, const std::vector<Id>&
 /// Pauses the definitions of a file that are paused in the cluster, unless the file has that key.
 /// Appends a note for each.
 void keep_pauses(Definitions& wanted, const Definitions& present, std::vector<std::string>& notes);
+/// Leaves only what `export` shows, so that no step and no error of a plan depends on a secret or
+/// path. Appends a note for each definition whose secrets are thus not compared. Such a plan must
+/// not be carried out.
+void hide_secrets(Present& present, const Definitions& wanted, std::vector<std::string>& notes);
 /// The definitions that `wanted` lacks, of the kinds that it has.
 std::vector<Id> pruned_by(const config::DefinitionsFile& wanted, const Definitions& present);
 

@@ -214,6 +214,15 @@ Result<Definition> admitted(const Id& id, Definition wanted, const State& presen
   return wanted;
 }
 
+Keys assume_secrets(const Id& id, Definition& present, Definition wanted) {
+  const Definition shown = present = concealed(id, std::move(present));
+  std::ignore = each_secret(id, present, [&](const std::string& key, std::string& text) {
+    take_from(id, wanted, key, text);
+    return Status();
+  });
+  return config::differing_keys(shown, present);
+}
+
 bool moves_secret(const Id& id, const Definition& before, const Definition& after) {
   return !has_same_address(before, after) && after != concealed(id, after);
 }

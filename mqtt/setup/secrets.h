@@ -22,6 +22,10 @@ Definition concealed(const Id& id, Definition definition);
 Result<Definition> admitted(const Id& id, Definition wanted, const State& present,
                             const State& own);
 
+/// Conceals `present`, and then gives it the secrets and paths that `wanted` has in their places.
+/// So a comparison of the two tells nothing about the true ones. Returns the keys of those.
+Keys assume_secrets(const Id& id, Definition& present, Definition wanted);
+
 /// True if `after` has a secret in clear, and another address than `before`.
 bool moves_secret(const Id& id, const Definition& before, const Definition& after);
 

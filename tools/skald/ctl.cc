@@ -166,6 +166,12 @@ CLI::App* add_ctl_command(CLI::App& app, CtlArguments& arguments,
   return ctl;
 }
 
+int code_of_wrong_words(const std::vector<std::string>& words) {
+  // After an unknown option, command_in() takes the command for its value.
+  const auto first = std::span(words).first(std::min(command_in(words) + 1, words.size()));
+  return std::ranges::count(first, "diff") > 0 ? kErrorOfDiff : 1;
+}
+
 int run_ctl(const CtlArguments& arguments) {
   if (!arguments.verified.empty()) return verify(arguments.verified, arguments.command.json);
   AskFunction ask = [&arguments](admin::Question question) {
@@ -175,7 +181,7 @@ int run_ctl(const CtlArguments& arguments) {
     const Result<AskFunction> remote = connect_by_url(arguments.remote, arguments.word);
     if (!remote) {
       std::fprintf(stderr, "skald ctl: %s\n", config::escaped(remote.error().message).c_str());
-      return 1;
+      return arguments.command.error_code;
     }
     ask = *remote;
   }
@@ -188,11 +194,12 @@ int run_ctl_words(std::vector<std::string> words, const AskFunction& ask, const 
   CtlArguments arguments;
   add_ctl_command(app, arguments, words);
   reject_empty_values(app);
+  const int error_code = code_of_wrong_words(words);
   words.insert(words.begin(), "ctl");
   try {
     app.parse(std::vector(words.rbegin(), words.rend()));
   } catch (const CLI::ParseError& error) {
-    return app.exit(error) == 0 ? 0 : 1;
+    return app.exit(error) == 0 ? 0 : error_code;
   }
   return arguments.verified.empty() ? run_parsed(arguments, ask, timer) : run_ctl(arguments);
 }

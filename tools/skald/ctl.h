@@ -28,6 +28,8 @@ struct CtlArguments {
 /// `words` follow `skald ctl`, and have passed rewrite_habits().
 CLI::App* add_ctl_command(CLI::App& app, CtlArguments& arguments,
                           const std::vector<std::string>& words);
+/// The exit code for `words` of `skald ctl` that cannot be parsed.
+int code_of_wrong_words(const std::vector<std::string>& words);
 /// Runs `skald ctl`, and returns the exit code.
 int run_ctl(const CtlArguments& arguments);
 

@@ -656,7 +656,10 @@ void add_command(CLI::App& to, const admin::Descriptor& descriptor, OperatorArgu
     });
     return exit_code ? *exit_code : call.show(command->question);
   };
-  line.callback([&arguments, run] { arguments.run = run; });
+  line.callback([&arguments, run, is_diff = descriptor.question.is<admin::DiffSetUp>()] {
+    arguments.run = run;
+    arguments.error_code = is_diff ? kErrorOfDiff : 1;
+  });
 }
 
 /// Adds the shorthand commands. `nodes` and `ranges` each show a part of `status`.
@@ -689,7 +692,7 @@ int Invocation::show(admin::Question question) const {
 
 int Invocation::fail(const std::string& reason) const {
   std::fprintf(stderr, "%s%s\n", program.c_str(), config::escaped_lines(reason).c_str());
-  return 1;
+  return error_code;
 }
 
 void add_operator_commands(CLI::App& to, OperatorArguments& arguments, const std::string& typed) {
@@ -717,7 +720,7 @@ void add_operator_commands(CLI::App& to, OperatorArguments& arguments, const std
 
 int run_operator(const OperatorArguments& arguments, const AskFunction& ask,
                  const std::string& program, const Timer& timer) {
-  Invocation call{ask, timer, program, arguments.json};
+  Invocation call{ask, timer, program, arguments.json, {}, {}, arguments.error_code};
   Result<admin::ClusterStatus> status =
       admin::expect<admin::ClusterStatus>(ask(admin::ShowStatus{}));
   if (!status) return call.fail(status.error().message);

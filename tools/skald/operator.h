@@ -22,6 +22,7 @@ struct Invocation {
   bool json = false;
   admin::ClusterStatus status{};  ///< the cluster's status, used to name nodes and ranges
   admin::Consent consent{};       ///< from the command line
+  int error_code = 1;             ///< the exit code of fail()
 
   /// False for a node of release 1.2, which would ignore a dry run, and carry the command out.
   bool node_makes_plans() const { return status.supported_level >= 4; }
@@ -43,7 +44,11 @@ struct Invocation {
 struct OperatorArguments {
   bool json = false;
   std::function<int(const Invocation&)> run;  ///< runs the parsed command; empty if there is none
+  int error_code = 1;                         ///< the exit code of that command for any error
 };
+
+/// As for diff(1), whose exit code 1 means a difference.
+inline constexpr int kErrorOfDiff = 2;
 
 /// Adds the commands as subcommands of `to`. Each sets OperatorArguments::run when it is parsed.
 /// Adding all takes 15 ms, so if `typed` is the first word of some, it adds only those.

@@ -323,11 +323,12 @@ int skald::tools::run_program(int argc, char** argv) {
   app.add_subcommand("bench", "put load on an MQTT broker, measure it and verify the deliveries");
   reject_empty_values(app);
   if (argc > 1 && *argv[1] != '-' && is_unknown_command(app, argv[1])) return 1;
+  const int error_code = is("ctl") ? code_of_wrong_words(words) : 1;
   try {
     if (argc > 1) words.insert(words.begin(), argv[1]);
     app.parse(std::vector(words.rbegin(), words.rend()));  // CLI11 takes them in reverse order
   } catch (const CLI::ParseError& error) {
-    return app.exit(error) == 0 ? 0 : 1;  // --help and --version end here too
+    return app.exit(error) == 0 ? 0 : error_code;  // --help and --version end here too
   }
   if (init_command->parsed()) return run_init(init);
   if (passwd_command->parsed()) return run_passwd(passwd);
@@ -337,7 +338,7 @@ int skald::tools::run_program(int argc, char** argv) {
   if (salvage_command->parsed()) return run_salvage(salvage);
   if (ctl_command->parsed()) {
     const bool needs_data = ctl.verified.empty() && ctl.remote.url.empty();
-    return !needs_data || find_data(ctl.data) ? run_ctl(ctl) : 1;
+    return !needs_data || find_data(ctl.data) ? run_ctl(ctl) : ctl.command.error_code;
   }
   if (console_command->parsed()) {
     return find_data(console.data) ? run_console(console) : 1;

@@ -122,13 +122,15 @@ struct OperationInfo {
   Handler handler{};
   /// The refusal if the operation has no merge(), and no actor answers it.
   const char* unanswered = "the node has not answered";
+  /// True for a question whose parameters are too large for a URL, so that it uses POST, too.
+  bool needs_body = false;
 
   /// True if `skald ctl` and `skald console` offer this question as a command.
   bool is_typed() const { return !help.empty() && handler.way != Handler::stream; }
   constexpr bool is_command() const {
     return role == config::Role::operate || (role && config::has_topics(*role));
   }
-  std::string_view method() const { return is_command() ? "POST" : "GET"; }
+  std::string_view method() const { return is_command() || needs_body ? "POST" : "GET"; }
 };
 
 /// The operations for one task of operators, in the order of `skald ctl --help`.

@@ -109,12 +109,18 @@ struct SetUpCommand {
 };
 
 struct DiffSetUp : SetUpCommand {
-  static constexpr OperationInfo kInfo =
-      info("diff", "show what `apply` would change; exit code 1 if anything");
+  static constexpr OperationInfo kInfo{
+      .name = "diff",
+      .help = "show what `apply` would change; exit code 1 if anything, and 2 for an error",
+      .details = "Secrets and paths are compared only for the role operate.",
+      .role = config::Role::read,
+      .handler = {Handler::set_up},
+      .needs_body = true};
 
   std::string toml;
   std::string file;
   bool prune = false;
+  bool compares_secrets = true;  ///< no parameter; the API clears it for a token without `operate`
 
   Parameters parameters();
 };

@@ -95,7 +95,7 @@ BOOST_AUTO_TEST_CASE(roles_decide_about_each_operation) {
     BOOST_REQUIRE_MESSAGE(reply.question.has_value(), one.name);
     BOOST_CHECK(reply.question->type() == one.question.type());
     BOOST_TEST(reply.token->name == "ops");
-    const Request wrong = request(is_question ? "POST" : "GET", path, kOperator);
+    const Request wrong = request(method == "GET" ? "POST" : "GET", path, kOperator);
     BOOST_TEST(status_of(handler.take(wrong)) == 405, one.name);
   }
 }

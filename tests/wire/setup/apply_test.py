@@ -67,6 +67,24 @@ def test_an_export_makes_the_same_cluster():
 
 
 @OWN
+def test_diff_by_url_needs_the_role_read_and_tells_errors_from_differences():
+    with SetUpSite(1) as site:
+        keys = {"name": "hook", "filter": "a", "url": "http://localhost:1/", "user": "u"}
+        site.apply(table("sink", password=SECRET, **keys))
+        text, token = table("sink", password="a guess", **keys), site.tokens["read"]
+
+        def code(text, *words):
+            return run("ctl", *words, "diff", site.file(text))[0]
+
+        remote = ("--url", f"http://127.0.0.1:{site.api.admin}", "--token", token)
+        equal([code(one, *remote) for one in (text, "[tenant.new]", "[wrong")], [0, 1, 2])
+        equal(code(text, *remote[:3], site.tokens["operate"]), 1, "the password differs")
+        for words in (("--url", "http://127.0.0.1:1", "--token", token), (*remote[:3], "wrong"),
+                      ("--data", site.folder.name + "/none"), (*remote, "--wrong"), ()):
+            equal(code(text, *words), 2, words)
+
+
+@OWN
 def test_a_backup_from_outside_names_no_file_or_program():
     with SetUpSite(1) as site:
         said = site.apply('[backup]\ndirectory = "/x"\ncommand = "true"\n')
