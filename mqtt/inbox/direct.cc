@@ -60,8 +60,9 @@ void StateMachine::run(Work& work, const SendDirect& send) {
   catch_up(work, found);
   const Receipt* const known = receipts_.find(found.key, number);
   if (known != nullptr && known->id != send.id) return refuse(work, Result::invalid);
-  const bool is_repeated =
-      known != nullptr && !known->is_untaken() && SKALD_GUARD(Guard::kIdSendsOnce);
+  const bool is_free =
+      known == nullptr || (work.context.level >= 4 ? known->is_missed() : known->is_untaken());
+  const bool is_repeated = !is_free && SKALD_GUARD(Guard::kIdSendsOnce);
   ReceiptAnswer answer{is_repeated ? ReceiptAnswer::Result::repeated
                                    : send_direct(work, found, send)};
   if (send.is_for_many && answer.result > ReceiptAnswer::Result::repeated && send.has_room &&

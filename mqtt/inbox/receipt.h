@@ -57,7 +57,7 @@ struct Receipt {
     expired,
     cancelled,
     session_ended,
-    // The client has not taken it, so its id may be used again.
+    // The client has not taken it, so its id may be used again at every level.
     no_subscription,
     no_room,
     no_client,
@@ -81,6 +81,9 @@ struct Receipt {
   /// True if it had one, but was stored below level 3.
   bool lacks_response_topic() const { return awaits_answer && response_topic.empty(); }
   bool is_untaken() const { return outcome >= Outcome::no_subscription; }
+  /// True if the client will never get the message, and nobody has asked for that. From level 4 on,
+  /// its id may be used again. A cancel stays, because a late retry must not undo it.
+  bool is_missed() const { return outcome > Outcome::in_doubt && outcome != Outcome::cancelled; }
   void fields(auto& f) {
     f(id, topic, outcome, seq, created_ms, changed_ms, expiry_ms, awaits_answer, answer);
     if (f.since(3)) f(response_topic);

@@ -1,5 +1,6 @@
 #include "tools/skald/send_many.h"
 
+#include <algorithm>
 #include <cstdio>
 #include <set>
 
@@ -24,6 +25,32 @@ Result<typename Question::Answer> ask_patiently(const Question& question, const 
   }
 }
 
+Result<admin::ReceiptSum> print_receipts(const admin::ListReceipts& question,
+                                         const Invocation& call) {
+  const auto sum = ask_patiently(question, call);
+  if (!sum) return sum;
+  std::fputs((call.json ? admin::json_of(admin::Answer(*sum))
+                        : admin::ListReceipts::view(*sum, call.status))
+                 .c_str(),
+             stdout);
+  return sum;
+}
+
+/// Fails if a command to many has reached no client, or could not send what has expired.
+Status judge(const admin::SendToMany& command, const admin::SentToMany& all,
+             const admin::ReceiptSum& sum, std::uint64_t level) {
+  const auto has = [&sum](std::string_view state) {
+    return std::ranges::count(sum.states, state, &admin::StateCount::state) > 0;
+  };
+  if (level < 4 && all.refused > 0 && (has("expired") || has("session_ended")))
+    return Error{"some clients were never sent the message; below level 4, they need another id"};
+  // With a prefix, `all` lacks the clients that an earlier run has reached.
+  const bool has_earlier =
+      !command.prefix.empty() && (has("acknowledged") || has("queued") || has("unknown"));
+  if (all.done + all.repeated > 0 || has_earlier) return {};
+  return Error{"no client has taken the message"};
+}
+
 /// Asks for all pages, with a part of `list` in each, and then shows the receipts.
 int page_through(auto command, const std::set<std::string>& list, const Invocation& call) {
   constexpr std::size_t kListBytes = 16 << 10;
@@ -38,29 +65,31 @@ int page_through(auto command, const std::set<std::string>& list, const Invocati
     if (!page)
       return call.fail(page.error().message +
                        (command.after.empty() ? "" : "\n`receipts` tells how far it has come."));
-    all = {all.done + page->done, all.repeated + page->repeated, all.refused + page->refused,
-           page->more || next != list.end()};
+    all = {all.done + page->done,
+           all.repeated + page->repeated,
+           all.refused + page->refused,
+           page->more || next != list.end(),
+           {},
+           all.unacknowledged + page->unacknowledged};
     command.after = page->next;
     if (!all.more || !command.after.empty())
       std::fputs(admin::CommandToMany::view(all, call.status).c_str(), stderr);
   }
-  const int code =
-      show_receipts({{command.tenant, command.id}, command.next_clients().prefix, {}, 10}, call);
-  constexpr bool kSends = std::is_same_v<decltype(command), admin::SendToMany>;
-  return kSends && all.done + all.repeated == 0 ? call.fail("no client has taken the message")
-                                                : code;
+  const auto sum =
+      print_receipts({{command.tenant, command.id}, command.next_clients().prefix, {}, 10}, call);
+  if (!sum) return call.fail(sum.error().message);
+  if constexpr (std::is_same_v<decltype(command), admin::SendToMany>) {
+    if (const Status sent = judge(command, all, *sum, call.status.level); !sent)
+      return call.fail(sent.error().message);
+  }
+  return 0;
 }
 
 }  // namespace
 
 int show_receipts(const admin::ListReceipts& question, const Invocation& call) {
-  const auto sum = ask_patiently(question, call);
-  if (!sum) return call.fail(sum.error().message);
-  std::fputs((call.json ? admin::json_of(admin::Answer(*sum))
-                        : admin::ListReceipts::view(*sum, call.status))
-                 .c_str(),
-             stdout);
-  return 0;
+  const auto sum = print_receipts(question, call);
+  return sum ? 0 : call.fail(sum.error().message);
 }
 
 int send_to_many(admin::SendToMany command, const std::string& list, const Invocation& call) {

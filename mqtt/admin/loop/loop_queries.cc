@@ -499,10 +499,10 @@ bool LoopQueries::call_fleet(const Question& command, const std::function<void(A
   if (one == nullptr) return false;
   const auto told = [done, all = *one](const Result<broker::FleetCommands::Counts>& counts) {
     if (!counts) return done(Refused{counts.error().message});
-    const auto [handled, sent, repeated] = *counts;
+    const auto [handled, sent, repeated, unacknowledged] = *counts;
     done(SentToMany{sent, repeated, handled - sent - repeated,
                     all.has_more || handled < all.clients.size(),
-                    handled == 0 ? all.after : all.clients[handled - 1]});
+                    handled == 0 ? all.after : all.clients[handled - 1], unacknowledged});
   };
   broker::FleetCommands::Order order{one->tenant, one->clients, {one->id}};
   if (send != nullptr) {

@@ -169,6 +169,7 @@ Parameters ListReceipts::parameters() {
                "the clients whose ids begin with this, also those without a receipt"},
               {"state", &state, "--state", "list these, instead of all that are not acknowledged"},
               {"topics", &topics, {}, "only receipts within these topic filters"},
+              {"missed", &missed, {}, "with `state`: also list all that a repeat would try again"},
               limit_parameter(limit)});
   return all;
 }
@@ -228,8 +229,12 @@ Status CancelForAll::take(const ReceiptSum& sum) {
 }
 
 std::string CommandToMany::view(const SentToMany& answer, const ClusterStatus&) {
+  const auto some = [](std::uint64_t count, const char* words) {
+    return count == 0 ? "" : "; " + std::to_string(count) + words;
+  };
   return "done for " + std::to_string(answer.done) + " clients" +
-         (answer.repeated == 0 ? "" : "; " + std::to_string(answer.repeated) + " had it already") +
+         some(answer.repeated - answer.unacknowledged, " had it already") +
+         some(answer.unacknowledged, " are still queued or unknown") +
          (answer.refused == 0 ? "" : "; not possible for " + std::to_string(answer.refused)) +
          (answer.more ? ", so far\n" : "\n");
 }

@@ -89,7 +89,7 @@ struct DirectMessage {
 struct SendMessage : AwaitedReceipt, DirectMessage {
   static constexpr OperationInfo kInfo = info(
       "send", config::Role::send, "send a message to one client, with a receipt",
-      "It waits in a persistent session until it expires. The same `id` again sends nothing, so a "
+      "It waits in a persistent session until it expires. No client gets the same `id` twice, so a "
       "request may be repeated. Send a binary payload as the body, as application/octet-stream.");
 
   Parameters parameters();
@@ -118,7 +118,7 @@ struct CancelMessage : OneReceipt {
 
 struct ClientState {
   std::string client;
-  /// As in ReceiptInfo; or "not_sent", if a repeat of the command would try this client again.
+  /// As in ReceiptInfo; or "not_sent", if the client has not taken the message.
   std::string state;
   std::string reason;
   SKALD_RECORD(client, state, reason)
@@ -169,6 +169,7 @@ struct ListReceipts : ManyReceipts {
   std::string prefix{};
   std::string state{};
   std::uint64_t limit = kRowsUsual;
+  bool missed = false;
 
   Parameters parameters();
   Status check() const;
@@ -180,11 +181,12 @@ struct ListReceipts : ManyReceipts {
 /// The clients of one request.
 struct SentToMany {
   std::uint64_t done = 0;
-  std::uint64_t repeated = 0;  ///< they had the receipt already
+  std::uint64_t repeated = 0;  ///< an earlier message of this id has arrived, or still may
   std::uint64_t refused = 0;   ///< `receipts` tells why
   bool more = false;
-  std::string next{};  ///< with `more`: repeat the request with this as `after`
-  SKALD_RECORD(done, repeated, refused, more, next)
+  std::string next{};                ///< with `more`: repeat the request with this as `after`
+  std::uint64_t unacknowledged = 0;  ///< those of `repeated` that are queued or unknown
+  SKALD_RECORD(done, repeated, refused, more, next, unacknowledged)
 };
 
 struct CommandToMany : ManyReceipts {
@@ -215,7 +217,7 @@ struct SendToMany : CommandToMany, DirectMessage {
 
   Parameters parameters();
   Status check();
-  ListReceipts next_clients() const { return {*this, prefix, "not_sent", kRowsMax}; }
+  ListReceipts next_clients() const { return {*this, prefix, "not_sent", kRowsMax, true}; }
 };
 
 /// On the command line, this is `cancel --all`.

@@ -25,9 +25,10 @@ inline Part list_receipts(stores::Service& service, const ListReceipts& question
     ClientState row = state_of(std::move(client), receipt);
     sum.count(row.state, 1);
     sum.answered += receipt != nullptr && receipt->answer;
-    if (row.client > question.after &&
-        (question.state.empty() ? row.state != "acknowledged" : row.state == question.state))
-      sum.clients.push_back(std::move(row));
+    const bool fits =
+        (question.state.empty() ? row.state != "acknowledged" : row.state == question.state) ||
+        (question.missed && receipt != nullptr && receipt->is_missed());
+    if (fits && row.client > question.after) sum.clients.push_back(std::move(row));
   };
   const host::Placement& placement = service.store().placement();
   if (resume.empty() && !question.prefix.empty()) {

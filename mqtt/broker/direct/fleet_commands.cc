@@ -27,20 +27,21 @@ void FleetCommands::run(Order order, Done done) {
   look(jobs_.back());
 }
 
-ReceiptCalls::Done FleetCommands::heard_by(Job& job, std::function<void(ReceiptResult)> take) {
+ReceiptCalls::Done FleetCommands::heard_by(Job& job,
+                                           std::function<void(const inbox::ReceiptAnswer&)> take) {
   ++job.open;
   return [this, &job, take = std::move(take)](const Result<inbox::ReceiptAnswer>& answer) {
     --job.open;
     if (!answer) return void(job.status = answer.error());
-    take(answer->result);
+    take(*answer);
     call_clients(job);
   };
 }
 
 void FleetCommands::look(Job& job) {
   const bool cancels = job.order.rate == 0;
-  const auto take = [&job, cancels](ReceiptResult result) {
-    job.is_cancelled = !cancels && result == ReceiptResult::done;
+  const auto take = [&job, cancels](const inbox::ReceiptAnswer& answer) {
+    job.is_cancelled = !cancels && answer.result == ReceiptResult::done;
     if (job.is_cancelled) {
       job.order.clients.resize(std::exchange(job.counts.handled, 0));
       job.order.rate = 0;
@@ -66,9 +67,14 @@ bool FleetCommands::is_early(const Job& job) const {
 
 void FleetCommands::call_clients(Job& job) {
   constexpr std::size_t kOpenBytes = 1 << 20, kCallBytes = 4096;
-  const auto count = [&job](ReceiptResult result) {
-    job.counts.done += result == ReceiptResult::done;
-    job.counts.repeated += result == ReceiptResult::repeated;
+  const auto count = [&job](const inbox::ReceiptAnswer& answer) {
+    using Fate = inbox::Receipt::Outcome;
+    job.counts.done += answer.result == ReceiptResult::done;
+    if (answer.result != ReceiptResult::repeated) return;
+    const Fate earlier = answer.receipts.at(0).outcome;
+    if (earlier > Fate::in_doubt || earlier == Fate::rejected) return;
+    ++job.counts.repeated;
+    job.counts.unacknowledged += earlier != Fate::acknowledged;
   };
   while (has_more(job) && !is_early(job) &&
          job.open * (kCallBytes + job.order.message.payload.size()) < kOpenBytes) {

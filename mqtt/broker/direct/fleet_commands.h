@@ -32,7 +32,8 @@ class FleetCommands {
   struct Counts {
     std::size_t handled = 0;
     std::uint64_t done = 0;
-    std::uint64_t repeated = 0;
+    std::uint64_t repeated = 0;        ///< an earlier message has arrived, or still may
+    std::uint64_t unacknowledged = 0;  ///< of those
   };
   using Done = std::function<void(Result<Counts>)>;
 
@@ -54,7 +55,7 @@ class FleetCommands {
     Status status{};
   };
 
-  ReceiptCalls::Done heard_by(Job& job, std::function<void(inbox::ReceiptAnswer::Result)> take);
+  ReceiptCalls::Done heard_by(Job& job, std::function<void(const inbox::ReceiptAnswer&)> take);
   void look(Job& job);
   bool has_more(const Job& job) const;
   bool is_early(const Job& job) const;

@@ -174,6 +174,12 @@ void ReceiptCalls::hear(std::uint64_t number, const inbox::OperationResult& resu
   }
   if (answer.result > ReceiptAnswer::Result::repeated)
     return finish(number, Error{receipt_failure(answer, call.client, call.id, call.refusal)});
+  if (answer.result == ReceiptAnswer::Result::repeated &&
+      receipt->outcome > Receipt::Outcome::in_doubt) {
+    const std::string why = receipt->is_missed() ? "never sent; below level 4," : "cancelled;";
+    return finish(number,
+                  Error{"the message of this id was " + why + " a new one needs another id"});
+  }
   const bool awaits_verdict = call.sends && !call.is_repeated && receipt->seq == 0 &&
                               !receipt->is_final() && loop_.now_ms < call.until_ms + kVerdictMs;
   if (receipt == nullptr || is_complete(*receipt) ||

@@ -1,6 +1,7 @@
 #include "tests/sim/nodes/receipts_world.h"
 
 #include <deque>
+#include <utility>
 
 #include "mqtt/broker/direct/receipt_calls.h"
 
@@ -58,6 +59,8 @@ class ReceiptsWorld {
     bool is_acked = false;
     bool was_asked = false;
     std::optional<Fate> outcome{};  // the last one seen
+    mqtt::TimeMs created_ms = 0;    // of that receipt
+    bool is_closed = false;         // it has a final state that forbids another try
   };
 
   Micros now() const { return shop_.scheduler.now(); }
@@ -122,6 +125,15 @@ class ReceiptsWorld {
   /// Answers from different nodes may overtake each other, so an open state may follow a final one.
   void see(Order& order, const inbox::Receipt& receipt) {
     if (receipt.is_untaken()) return;
+    if (receipt.created_ms < order.created_ms) {
+      return shop_.expect(!receipt.is_final() || receipt.is_missed(), "I2",
+                          id_of(order) + " was tried again, though it had not been missed");
+    }
+    if (std::exchange(order.created_ms, receipt.created_ms) < receipt.created_ms) {
+      shop_.expect(!order.is_closed, "I2", id_of(order) + " is tried again after its end");
+      order.outcome.reset();
+    }
+    order.is_closed |= receipt.is_final() && !receipt.is_missed();
     if (order.outcome < Fate::acknowledged) order.outcome = receipt.outcome;
     shop_.expect(!receipt.is_final() || order.outcome == receipt.outcome, "I1",
                  id_of(order) + " has two final states");
