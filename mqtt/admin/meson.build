@@ -11,7 +11,7 @@ admin_units = {
     'node_readings.cc', 'own_operations.cc', 'own_parts.cc', 'room_answers.cc',
     'set_up_commands.cc', 'statistics.cc', 'stats.cc', 'status_rounds.cc', 'tenant_limits.cc',
     'planning.cc', 'plans/client_plans.cc', 'plans/message_plans.cc', 'plans/node_plans.cc',
-    'plans/queue_plans.cc')],
+    'plans/queue_plans.cc', 'shared_users.cc')],
 }
 admin_dependencies = [operations, client, setup, tenant, lifecycle, dispatch, session, trace]
 admin_libs = []

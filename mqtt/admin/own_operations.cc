@@ -8,6 +8,7 @@
 #include "mqtt/admin/known_tenants.h"
 #include "mqtt/admin/operations/accounts.h"
 #include "mqtt/admin/operations/catalog.h"
+#include "mqtt/admin/shared_users.h"
 #include "mqtt/admin/tenant_limits.h"
 #include "mqtt/problems/mutes.h"
 #include "mqtt/records/notes.h"
@@ -276,7 +277,10 @@ void OwnOperations::use_records(Question question, const Requester& by) {
   records::Changes changes;
   Answer done = edit_accounts(question, accounts, changes);
   if (done.is<Refused>()) return by.reply(std::move(done));
-  add_losses(plan_of(changes, accounts), planning(question, by, [this, changes, done](Reply reply) {
+  Requester advised = by;
+  advised.reply = advising_on_shared_users(calls_, question, changes, by.reply);
+  add_losses(plan_of(changes, accounts),
+             planning(question, advised, [this, changes, done](Reply reply) {
                calls_.commit(changes, done, std::move(reply));
              }));
 }

@@ -44,9 +44,13 @@ std::string limits_key(const std::string& tenant) {
 
 /// `text` must outlive the user.
 void give_credential(StoredUser& user, const UserEdit& edit, std::string_view text) {
-  if (edit.keep_old_s == 0 && text == user.credential().text()) return;  // a repeated import
-  // While there is an old one, the present one has never been used: the device still has the old.
-  if (user.old_until_ms <= edit.now_ms) user.old = user.credential();
+  const bool is_repeated = text == user.credential().text();  // as by a repeated import
+  if (edit.keep_old_s == 0 && is_repeated) return;
+  // An old one that the first use would end proves that the devices do not have the present one.
+  const bool may_be_in_use = user.keeps_old_until_end;
+  if (user.old_until_ms <= edit.now_ms || (may_be_in_use && !is_repeated))
+    user.old = user.credential();
+  user.keeps_old_until_end = edit.until_end || (may_be_in_use && is_repeated);
   user.old_until_ms = edit.now_ms + std::uint64_t{1000} * edit.keep_old_s;
   if (edit.keep_old_s == 0 || user.old.text().empty() || user.old.text() == text) user.end_old();
   user.hash = edit.hash ? text : "";
@@ -215,6 +219,8 @@ Status AccountEditor::set_user(const UserEdit& edit, Exists exists) {
   const std::optional<StoredUser> before = users_.stored_user(who->tenant, who->user);
   if (before && exists == Exists::no) return wrong("exists already");
   if (!before && exists == Exists::yes) return no_such_user(edit.login);
+  if (edit.until_end && level_ < 4)
+    return Error{"--until-end needs level 4; see `skald ctl level`"};
   const Result<std::string> credential = credential_in(edit, key);
   if (!credential) return credential.error();
   StoredUser user = before.value_or(StoredUser{});

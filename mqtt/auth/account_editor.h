@@ -34,6 +34,7 @@ struct UserEdit {
   std::optional<std::string> access_token{};
   /// If not 0, the credential that is replaced becomes StoredUser::old, for so long after `now_ms`.
   std::uint32_t keep_old_s = 0;
+  bool until_end = false;    ///< see StoredUser::keeps_old_until_end; needs level 4
   std::uint64_t now_ms = 0;  ///< node time
 
   int credentials() const {

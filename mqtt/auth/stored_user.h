@@ -47,11 +47,13 @@ struct StoredUser {
   /// Valid beside the present credential until that is used, or until this node time.
   Credential old{};
   std::uint64_t old_until_ms = 0;
+  bool keeps_old_until_end = false;  ///< a use of the present credential does not end the old one
 
   Credential credential() const { return {hash, digest, fingerprint}; }
   void end_old() {
     old = {};
     old_until_ms = 0;
+    keeps_old_until_end = false;
   }
 
   /// The record that a deleted user leaves (P11). It is a disabled user without a password, and
@@ -66,6 +68,7 @@ struct StoredUser {
   void fields(auto& f) {
     f(disabled, hash, digest, roles, client_id);
     if (f.since(3)) f(deleted_ms, fingerprint, old, old_until_ms);
+    if (f.since(4)) f(keeps_old_until_end);
   }
 };
 

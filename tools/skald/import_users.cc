@@ -76,6 +76,7 @@ Result<admin::Differences> plan_import(std::string_view lines, admin::ImportUser
     if (!part) return part;
     all.differences.insert(all.differences.end(), part->differences.begin(),
                            part->differences.end());
+    all.notes.insert(all.notes.end(), part->notes.begin(), part->notes.end());
   }
   return all;
 }
@@ -92,6 +93,8 @@ Status import_users(std::string_view lines, admin::ImportUsers model, const AskF
       std::fprintf(stderr, "note: %s was deleted, and is left out; `user add` brings it back\n",
                    config::escaped(name).c_str());
     }
+    for (const std::string& note : answer->notes)
+      std::fprintf(stderr, "note: %s\n", config::escaped_lines(note).c_str());
     saved(*answer);
   }
   return {};

@@ -596,6 +596,7 @@ int perform(const Command& command, admin::ImportUsers& model, const Invocation&
     for (const admin::SecretMade& one : saved.secrets) {
       call.json ? all.secrets.push_back(one) : void(print(one.name + ":" + one.secret + "\n"));
     }
+    all.notes.insert(all.notes.end(), saved.notes.begin(), saved.notes.end());
     all.left_out.insert(all.left_out.end(), saved.left_out.begin(), saved.left_out.end());
     std::fflush(stdout);
   });
@@ -651,6 +652,10 @@ void add_command(CLI::App& to, const admin::Descriptor& descriptor, OperatorArgu
     if (!found) return call.fail(found.error().message);
     std::optional<int> exit_code;
     admin::with_operation(command->question, [&](auto& one) {
+      if constexpr (requires { one.until_end; }) {
+        if (one.until_end && call.status.supported_level < 4)
+          return void(exit_code = call.fail("the release of that node would ignore --until-end"));
+      }
       if constexpr (requires { perform(*command, one, call); })
         exit_code = perform(*command, one, call);
     });

@@ -12,9 +12,11 @@ export function field({title, hint, value = "", options, rows, ...rest}) {
   return el("label.field", title, input, hint && el("small.hint", hint));
 }
 
-function secretsOf({text, secrets}) {
+const notesOf = (done) => (done?.text && done.notes || []).map((note) => notice(note, "warn"));
+
+function secretsOf({text, secrets, notes}) {
   const lines = secrets.length === 1 ? secrets[0].secret : secrets.map((one) => `${one.name}:${one.secret}`).join("\n");
-  return el("form", {method: "dialog"}, el("h2", "Copy it now"), el("p", `${text}.`),
+  return el("form", {method: "dialog"}, el("h2", "Copy it now"), el("p", `${text}.`), notesOf({text, notes}),
     el("textarea.secret", {readOnly: true, rows: Math.min(8, secrets.length + 1), "aria-label": "Secret"}, lines),
     el("p.hint", "Skald keeps only a hash of a secret, and cannot show it again."),
     el("div.actions", el("button.primary", "Close")));
@@ -71,7 +73,7 @@ export function reloading(page, signal, draw) {
   const result = el("div", empty("Asking the nodes …"));
   const reload = async (done) => {
     const parts = await draw(reload).catch((error) => [notice(error.message, "bad")]);
-    if (!signal.aborted) result.replaceChildren(...[done?.text && notice(done.text, "good"), ...parts].filter(Boolean));
+    if (!signal.aborted) result.replaceChildren(...[done?.text && notice(done.text, "good"), ...notesOf(done), ...parts].filter(Boolean));
   };
   page.append(result);
   reload();

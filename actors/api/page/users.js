@@ -9,6 +9,11 @@ const kName = {name: "name", title: "Name", required: true};
 const kRoles = {name: "roles", title: "Roles", hint: "Separated by commas. all and none are built in. A new user without one gets the default role."};
 const kClientId = {name: "client_id", title: "Client id", hint: "The only client id that the user may use. Leave empty for any."};
 const kPassword = {name: "password", title: "Password", type: "password", hint: "Empty: Skald generates a secret, which is best for devices."};
+const kKeepOld = [
+  {name: "keep_old", title: "Keep the old secret for", hint: "Such as 30d. Leave empty to end it now."},
+  {name: "until_end", title: "The old secret ends", options: [[false, "earlier, when the new one is used"], [true, "only after that time"]],
+    hint: "Choose the second if several clients share the user."}];
+const keptOld = ({keep_old, until_end, ...rest}) => ({...rest, ...(keep_old && {keep_old}), ...(until_end === "true" && {until_end: true})});
 const kRules = {name: "rules", title: "Rules", rows: 6, required: true, placeholder: "allow publish sensors/%u/#",
   hint: "One per line: allow|deny publish|subscribe|all FILTER. The first matching rule decides."};
 const kTokenRole = {name: "role", title: "Role", options: ["read", "watch", "operate", "publish", "send", "disabled"].map((one) => [one, one])};
@@ -42,7 +47,7 @@ const kLists = {
     action("Import", {title: "Import users", fields: [
       {name: "generate", title: "Each line is", options: [[false, "NAME:HASH"], [true, "a name, which gets a secret"]]},
       {name: "lines", title: "Users", rows: 6, required: true, hint: "For more than some hundred: skald ctl user import FILE"},
-      kRoles], request: (values) => ["user-import", values]}, then),
+      kRoles, ...kKeepOld], request: (values) => ["user-import", keptOld(values)]}, then),
   ], [
     ["User", (one) => short(one.name)], ["State", enabled], ["Logs in by", (one) => one.login],
     ["Roles", (one) => one.roles.replaceAll(",", ", ") || (one.default_roles ? `${one.default_roles} (default)` : "–")],
@@ -50,8 +55,8 @@ const kLists = {
     ...ifStored((one) => [
       action("Change", {title: `Change ${short(one.name)}`, fields: [{...kRoles, value: one.roles}, {...kClientId, value: one.client_id}],
         request: ({roles, client_id}) => ["user-change", {name: one.name, roles: roles || (one.roles && "-"), client_id: client_id || "-"}]}, then),
-      action("New secret", {text: `The clients of ${short(one.name)} are closed, and need the new one.`, fields: [kPassword],
-        request: ({password}) => ["user-change", {name: one.name, password, generate: !password}]}, then),
+      action("New secret", {text: `The clients of ${short(one.name)} are closed when the old one ends, and need the new one.`, fields: [kPassword, ...kKeepOld],
+        request: (values) => ["user-change", {name: one.name, ...keptOld(values), generate: !values.password}]}, then),
       toggle("user", one, then), remove("user", one, "Its clients are closed and kept out.", then)]),
   ]],
   roles: (then) => [[adder("Set role", "role-set", [kName, kRules], then)], [

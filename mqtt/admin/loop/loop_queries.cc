@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <map>
 #include <type_traits>
 #include <utility>
 
@@ -303,6 +304,19 @@ Part LoopQueries::part(const CountBarred& question, const std::string& resume) {
                    users->why_barred(*one.identity(), one.client_id()) != nullptr;
   });
   return {found, std::move(next)};
+}
+
+template <>
+Part LoopQueries::part(const FindUsersInUse& question, const std::string& resume) {
+  std::map<std::string, int> clients;
+  for (const std::string& one : question.users) clients[one];
+  UsersInUse found;
+  std::string next = each(resume, [&](const broker::Connection& one) {
+    if (!is_connected(one) || one.peer().own) return;
+    const auto user = clients.find(one.identity()->tenant + "/" + one.identity()->user);
+    if (user != clients.end() && ++user->second <= 2) found.users.push_back(user->first);
+  });
+  return {std::move(found), std::move(next)};
 }
 
 template <>

@@ -50,7 +50,8 @@ struct Edits {
     return Done{config::escaped(name) + " " + what};
   }
 
-  Status set_user(auth::UserEdit edit, bool generates, Exists exists, Saved& saved) {
+  Status set_user(auth::UserEdit edit, bool generates, Exists exists, const KeepOld& keep,
+                  Saved& saved) {
     if (generates) {
       // The firmware goes on to log in as before.
       const std::string_view print = editor.credential_of(edit.login).fingerprint;
@@ -63,28 +64,32 @@ struct Edits {
       if (!login) return login.error();
       saved.secrets.push_back({*login, *secret});
     }
+    edit.keep_old_s = seconds_in(keep.keep_old).value_or(0);
+    edit.until_end = keep.until_end;
     edit.now_ms = now_ms;
     return editor.set_user(edit, exists);
   }
 
-  Answer set_user(const UserFields& q, bool is_new, const std::string& keep_old = {}) {
+  Answer set_user(const UserFields& q, bool is_new, const KeepOld& keep = {}) {
     auth::UserEdit edit{.login = q.name, .client_id = wanted_text(q.client_id)};
     if (!q.roles.empty()) edit.roles = q.roles;
     if (!q.hash.empty()) edit.hash = q.hash;
     if (!q.certificate.empty()) edit.certificate = q.certificate;
     if (q.access_token) edit.access_token.emplace();
-    edit.keep_old_s = seconds_in(keep_old).value_or(0);
-    const bool generates =
-        q.generate || q.access_token || ((is_new || !keep_old.empty()) && edit.credentials() == 0);
+    const bool generates = q.generate || q.access_token ||
+                           ((is_new || !keep.keep_old.empty()) && edit.credentials() == 0);
     if (!generates && edit.credentials() == 0 && !edit.roles && !edit.client_id) {
       return Refused{"nothing to change: give a password, secret, roles or client id"};
     }
     Saved saved{config::escaped(q.name) + (is_new ? " is added" : " is changed")};
-    if (!keep_old.empty())
-      saved.text += "; its old login stays valid until the new one is used, or for " + keep_old;
+    if (!keep.keep_old.empty()) {
+      saved.text += std::string("; its old login stays valid ") +
+                    (keep.until_end ? "for " : "until the new one is used, or for ") +
+                    keep.keep_old;
+    }
     if (q.roles == "-") saved.text += "; it has the role none, and may do nothing";
     if (!edit.roles && is_new) saved.text += "; it has no role, so " + without_roles;
-    const Status set = set_user(edit, generates, is_new ? Exists::no : Exists::yes, saved);
+    const Status set = set_user(edit, generates, is_new ? Exists::no : Exists::yes, keep, saved);
     if (editor.has_disabled())
       saved.text += "; it is disabled, because its roles bound its client ids";
     return set ? Answer(std::move(saved)) : Refused{set.error().message};
@@ -107,7 +112,6 @@ struct Edits {
       const Exists exists = !q.keep_old.empty() ? Exists::yes
                             : q.generate        ? Exists::no
                                                 : Exists::maybe;
-      if (edit) edit->keep_old_s = seconds_in(q.keep_old).value_or(0);
       // A repeated import must not bring a deleted user back with its old password.
       if (edit && !q.generate && editor.is_deleted(edit->login)) {
         saved.left_out.push_back(edit->login);
@@ -116,7 +120,8 @@ struct Edits {
       if (edit && q.generate &&
           !auth::certificate_in(editor.credential_of(edit->login).fingerprint).empty())
         edit = Error{"the user logs in by a certificate; import its new one, without generating"};
-      const Status set = edit ? set_user(*edit, q.generate, exists, saved) : Status(edit.error());
+      const Status set =
+          edit ? set_user(*edit, q.generate, exists, q, saved) : Status(edit.error());
       if (!set) return Refused{"line " + std::to_string(number) + ": " + set.error().message};
     }
     saved.text = "users imported: " + std::to_string(count - saved.left_out.size());
@@ -127,7 +132,7 @@ struct Edits {
   }
 
   Answer operator()(const AddUser& q) { return set_user(q, true); }
-  Answer operator()(const ChangeUser& q) { return set_user(q, false, q.keep_old); }
+  Answer operator()(const ChangeUser& q) { return set_user(q, false, q); }
   Answer operator()(const DisableUser& q) {
     return done(editor.set_user({.login = q.name, .disabled = true}, Exists::yes), q.name,
                 "is disabled");

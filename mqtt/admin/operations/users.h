@@ -1,6 +1,7 @@
 // The operations (operation.h) on users, roles, API tokens and bans.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -33,11 +34,13 @@ struct Saved {
   std::string text;
   std::vector<SecretMade> secrets{};
   std::vector<std::string> left_out{};  ///< deleted users, which an import does not bring back
-  SKALD_RECORD(text, secrets, left_out)
+  std::vector<std::string> notes{};
+  SKALD_RECORD(text, secrets, left_out, notes)
 };
 
 inline std::string saved_text(const Saved& answer, const ClusterStatus&) {
   std::string text = answer.text + "\n";
+  for (const std::string& note : answer.notes) text += "note: " + note + "\n";
   for (const SecretMade& one : answer.secrets) {
     text += "Its secret, which is shown only now: " + one.secret + "\n";
   }
@@ -54,7 +57,7 @@ struct UserInfo {
   /// Set if the user has no rules of its own. A listener or source may give it other roles.
   std::string default_roles{};
   std::string certificate{};  ///< its SHA-256
-  /// If the user has not used its new credential yet: when the old one ends, in ms since 1970.
+  /// If the user's old credential is still valid: when it ends, in ms since 1970.
   std::uint64_t old_until_ms = 0;
   SKALD_RECORD(name, source, login, disabled, roles, client_id, default_roles, certificate,
                old_until_ms)
@@ -92,14 +95,26 @@ struct ListUsers : AccountPage {
   }
 };
 
-inline Parameter keep_old_parameter(std::string& keep_old) {
-  return {"keep_old", &keep_old, "--keep-old",
-          "the old secret stays valid until the new one is used, at most this long, such as 30d"};
-}
-inline Status check_keep_old(const std::string& keep_old) {
-  if (keep_old.empty() || seconds_in(keep_old).value_or(0) > 0) return {};
-  return Error{"keep_old: " + config::quoted(keep_old) + " is not a time like 15m, 24h or 30d"};
-}
+/// The parameters that keep a replaced credential valid.
+struct KeepOld {
+  std::string keep_old{};
+  bool until_end = false;
+
+ protected:
+  Parameters with_keep_old(Parameters all) {
+    all.push_back(
+        {"keep_old", &keep_old, "--keep-old",
+         "the old secret stays valid until the new one is used, at most this long, such as 30d"});
+    all.push_back({"until_end", &until_end, "--until-end",
+                   "with --keep-old: for all that time, because several clients share the user"});
+    return all;
+  }
+  Status check_keep_old() const {
+    if (keep_old.empty()) return until_end ? Error{"until_end needs keep_old"} : Status();
+    if (seconds_in(keep_old).value_or(0) > 0) return {};
+    return Error{"keep_old: " + config::quoted(keep_old) + " is not a time like 15m, 24h or 30d"};
+  }
+};
 
 struct UserFields {
   std::string name{};
@@ -147,7 +162,7 @@ struct AddUser : UserFields {
   static constexpr auto view = saved_text;
 };
 
-struct ChangeUser : UserFields {
+struct ChangeUser : UserFields, KeepOld {
   using Answer = Saved;
   static constexpr OperationInfo kInfo{
       .name = "user-change",
@@ -159,16 +174,10 @@ struct ChangeUser : UserFields {
       .confinement = Confinement::by_login,
       .handler = {Handler::records}};
 
-  std::string keep_old{};
-
-  Parameters parameters() {
-    Parameters all = UserFields::parameters();
-    all.push_back(keep_old_parameter(keep_old));
-    return all;
-  }
+  Parameters parameters() { return with_keep_old(UserFields::parameters()); }
   Status check() const {
     const Status fields = UserFields::check();
-    return fields ? check_keep_old(keep_old) : fields;
+    return fields ? check_keep_old() : fields;
   }
   static constexpr auto view = saved_text;
 };
@@ -197,7 +206,7 @@ struct DeleteUser : Deletion {
                                        .handler = {Handler::records}};
 };
 
-struct ImportUsers {
+struct ImportUsers : KeepOld {
   using Answer = Saved;
   static constexpr OperationInfo kInfo{
       .name = "user-import",
@@ -211,24 +220,47 @@ struct ImportUsers {
   std::string roles{};
   bool generate = false;
   std::uint64_t first_line = 1;
-  std::string keep_old{};
 
   Parameters parameters() {
-    return {
-        secret_parameter({"lines",
-                          &lines,
-                          {},
-                          "one user a line: NAME:HASH, or a JSON object with "
-                          "name, hash, certificate, access_token, roles, client_id and disabled",
-                          kRequired}),
-        {"roles", &roles, "--roles", "roles for users whose lines name none"},
-        {"generate", &generate, "--generate",
-         "each name gets a secret; it must be new, or with --keep-old exist"},
-        {"first_line", &first_line, {}, "the number of the first line, for errors"},
-        keep_old_parameter(keep_old)};
+    return with_keep_old(
+        {secret_parameter({"lines",
+                           &lines,
+                           {},
+                           "one user a line: NAME:HASH, or a JSON object with "
+                           "name, hash, certificate, access_token, roles, client_id and disabled",
+                           kRequired}),
+         {"roles", &roles, "--roles", "roles for users whose lines name none"},
+         {"generate", &generate, "--generate",
+          "each name gets a secret; it must be new, or with --keep-old exist"},
+         {"first_line", &first_line, {}, "the number of the first line, for errors"}});
   }
-  Status check() const { return check_keep_old(keep_old); }
+  Status check() const { return check_keep_old(); }
   static constexpr auto view = saved_text;
+};
+
+struct UsersInUse {
+  std::vector<std::string> users;  ///< once for each client, but at most twice
+  SKALD_RECORD(users)
+};
+
+/// Internal: finds which of these users have one connected client, and which have several.
+struct FindUsersInUse {
+  using Answer = UsersInUse;
+  static constexpr OperationInfo kInfo{.name = "users_in_use",
+                                       .handler = {Handler::parts, Handler::loops, Handler::all}};
+
+  std::vector<std::string> users{};  ///< as "tenant/user"
+
+  Parameters parameters() { return {{"users", &users}}; }
+  void merge(UsersInUse& whole, UsersInUse& part) const {
+    part.users.insert(part.users.end(), whole.users.begin(), whole.users.end());
+    std::ranges::sort(part.users);
+    whole.users.clear();
+    for (std::string& one : part.users) {
+      if (whole.users.size() < 2 || whole.users.end()[-2] != one)
+        whole.users.push_back(std::move(one));
+    }
+  }
 };
 
 struct RoleInfo {
@@ -453,7 +485,8 @@ struct Ban : Unban {
 
 inline constexpr Task<ListDenials, ExplainPermission, ListUsers, AddUser, ChangeUser, DisableUser,
                       EnableUser, DeleteUser, ImportUsers, ListRoles, SetRole, DeleteRole,
-                      ListTokens, AddToken, ChangeToken, DeleteToken, ListBans, Ban, Unban>
+                      ListTokens, AddToken, ChangeToken, DeleteToken, ListBans, Ban, Unban,
+                      FindUsersInUse>
     kUsersTask{"Users and access"};
 
 }  // namespace skald::admin

@@ -165,7 +165,7 @@ void LoopAuthority::hand_to_authenticator(auth::Login login, const auth::Identit
 bool LoopAuthority::must_end_old_credential(const auth::Identity& identity) {
   constexpr std::size_t kRenewedMax = 256;
   const auto user = directory().stored_user(identity.tenant, identity.user);
-  if (!user || user->old_until_ms <= loop_.now_ms ||
+  if (!user || user->old_until_ms <= loop_.now_ms || user->keeps_old_until_end ||
       auth::credential_of(user->credential()) != identity.credential)
     return false;
   const std::string key = auth::stored_user_key(identity.tenant, identity.user);
