@@ -133,6 +133,7 @@ ReceiptCalls& Broker::receipts() { return self_->receipts; }
 FleetCommands& Broker::fleet_commands() { return self_->fleet_commands; }
 JournalCalls& Broker::journal() { return self_->journal; }
 Histories& Broker::histories() { return self_->histories; }
+Backfills& Broker::backfills() { return self_->backfills; }
 trace::Tracer::Answer Broker::read_trace(const trace::Subject& subject, std::uint64_t after) {
   return self_->loop.read_trace(subject, after);
 }

@@ -27,6 +27,7 @@
 
 namespace skald::broker {
 
+class Backfills;
 class Connection;
 class ConnectionHost;
 class Connections;
@@ -150,6 +151,7 @@ class Broker {
   /// Publishes the start or end of a problem. Requires: the node has its serve lease.
   void announce(std::string_view tenant, std::string_view topic, std::string_view payload);
   Histories& histories();
+  Backfills& backfills();
   trace::Tracer::Answer read_trace(const trace::Subject& subject, std::uint64_t after);
 
   /// Returns this loop's statistics. The caller fills in `events`. `as_changes`: tenants have their

@@ -13,6 +13,7 @@ void Cursor::hear(Fetched fetched) {
   is_postponed = fetched.result == Fetched::Result::failed;
   if (is_postponed) return;
   window_ = fetched.rest;
+  was_overtaken_ |= fetched.was_overtaken;
   needs_ = fetched.needs;
   needs_ms_ = fetched.needs_ms;
   state_ = fetched.result == Fetched::Result::beyond ? State::beyond

@@ -33,6 +33,8 @@ class Cursor {
   std::uint32_t partition() const { return partition_; }
   const Window& window() const { return window_; }
   State state() const { return state_; }
+  /// True if any answer has said so.
+  bool was_overtaken() const { return was_overtaken_; }
   std::uint64_t needs() const { return needs_; }
   /// The time of receipt of the next message. Requires: !empty() || needs() > 0.
   std::uint64_t next_ms() const { return empty() ? needs_ms_ : front_.info.stamp_ms; }
@@ -55,6 +57,7 @@ class Cursor {
   const bool backward_;
   State state_ = State::unheard;
   bool ignores_answer_ = false;
+  bool was_overtaken_ = false;
   Window window_;
   std::uint64_t needs_ = 0;
   std::uint64_t needs_ms_ = 0;

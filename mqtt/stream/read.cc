@@ -51,8 +51,10 @@ class Reading {
     out_.was_overtaken = from_.offset < partition_.first();
     if (out_.was_overtaken) from_ = {partition_.first()};
     if (to_.offset >= end_.offset) to_ = end_;
-    if (const Bound since = first_since(fetch_.window.since_ms); since.offset > from_.offset)
+    if (const Bound since = first_since(fetch_.window.since_ms); since.offset > from_.offset) {
       from_ = since;
+      out_.was_overtaken = false;
+    }
     if (const Bound until = first_since(fetch_.window.until_ms); until.offset < to_.offset)
       to_ = until;
     if (from_.offset == end_.offset) from_ = end_;

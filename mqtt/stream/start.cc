@@ -38,4 +38,10 @@ std::optional<std::uint64_t> time_of_offset(std::string_view text, std::uint64_t
   return node_time(static_cast<std::int64_t>(us / 1000), wall);
 }
 
+std::string text_of_time(std::uint64_t wall_ms) {
+  return absl::FormatTime("%Y-%m-%dT%H:%M:%E3SZ",
+                          absl::FromUnixMillis(static_cast<std::int64_t>(wall_ms)),
+                          absl::UTCTimeZone());
+}
+
 }  // namespace skald::stream

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "config/base/wall_time.h"
@@ -17,5 +18,7 @@ std::optional<std::uint64_t> time_of(std::string_view text, std::uint64_t now_ms
 /// Like time_of(), but a number is microseconds since 1970, as in EMQX's `stream-offset`.
 std::optional<std::uint64_t> time_of_offset(std::string_view text, std::uint64_t now_ms,
                                             WallTime wall);
+/// A wall time as time_of() reads it: "2026-01-31T12:00:00.123Z".
+std::string text_of_time(std::uint64_t wall_ms);
 
 }  // namespace skald::stream

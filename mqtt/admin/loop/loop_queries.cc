@@ -466,8 +466,9 @@ Answer LoopQueries::explain(const ExplainPermission& question) {
 void LoopQueries::read_chart(const ShowChart& question, std::function<void(Answer)> done) {
   const auto chart = std::make_shared<sink::Chart>(
       sink::Chart::Options{question.field, question.by, question.steps});
-  const auto take = [chart](const mqtt::PublicationView& message) {
+  const auto take = [chart](const stream::Cursor& cursor) {
     if (chart->is_spent()) return false;
+    const mqtt::PublicationView& message = cursor.front();
     chart->add(message.info.stamp_ms, message.topic, message.payload);
     return true;
   };

@@ -11,7 +11,7 @@ operations_lib = static_library('skald_operations', admin_schema[0],
         'account_edits.cc', 'account_lists.cc', 'audit.cc', 'streams.cc', 'receipts.cc',
         'account_plans.cc', 'plan.cc'),
   include_directories: root, implicit_include_directories: false, cpp_args: large_unit,
-  dependencies: [config, auth, codec, problems, sink, capnp_dep, jansson],
+  dependencies: [config, auth, codec, problems, sink, stream, capnp_dep, jansson],
   override_options: cold_unit)
 operations = declare_dependency(link_with: [operations_lib, admin_schema_lib],
   dependencies: [config, auth, codec, problems])

@@ -12,6 +12,7 @@
 #include "mqtt/auth/base64.h"
 #include "mqtt/auth/directory.h"
 #include "mqtt/sink/properties.h"
+#include "mqtt/stream/start.h"
 #include "mqtt/topic/streams.h"
 
 namespace skald::admin {
@@ -236,8 +237,7 @@ Result<stream::Change> SetStream::change() const {
 PastMessage past_message(const mqtt::Publication& message, std::uint32_t partition,
                          stream::Offset offset) {
   const mqtt::PublicationInfo& info = message.info();
-  const std::string day = time_text(info.stamp_ms);
-  PastMessage one{day.substr(0, day.find(' ')) + "T" + moment_text(info.stamp_ms) + "Z",
+  PastMessage one{stream::text_of_time(info.stamp_ms),
                   info.stamp_ms,
                   std::string(message.topic()),
                   std::string(message.payload().substr(0, PastMessage::kPayloadMax)),

@@ -27,6 +27,7 @@
 #include "mqtt/broker/loop/loop_state.h"
 #include "mqtt/broker/monitoring/stories.h"
 #include "mqtt/broker/monitoring/traffic.h"
+#include "mqtt/broker/publishing/backfills.h"
 #include "mqtt/broker/publishing/client_publishes.h"
 #include "mqtt/broker/publishing/held_publishes.h"
 #include "mqtt/broker/publishing/inbox_inserts.h"
@@ -97,6 +98,7 @@ struct BrokerParts {
   StreamFetches fetches{loop};
   Histories histories{loop, fetches};
   JournalCalls journal{loop, inbox, queues, histories};
+  Backfills backfills{loop, queues, appends, histories};
   StreamReaders readers{loop, inbox, fetches, histories};
   MessageSources sources{loop, {&direct, &consumers, &readers, &feeds}};
   Publishes publishes{loop, open, nodes, {&nodes, &inserts, &appends}};

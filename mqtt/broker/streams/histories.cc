@@ -38,6 +38,7 @@ Result<const dist::QueueReceiver*> Histories::choose(const Query& query) {
   std::ranges::sort(all, {}, [&query](const dist::QueueReceiver* one) {
     return std::tuple(!one->layout.key_fixed_by(query.filter), std::string_view(one->queue));
   });
+  constexpr std::size_t kPartsBytes = 1000;
   std::string parts;
   for (const dist::QueueReceiver* one : all) {
     topic::StreamFilter kept = topic::parse_stream(one->queue);
@@ -50,8 +51,8 @@ Result<const dist::QueueReceiver*> Histories::choose(const Query& query) {
     }
     if (query.stream.empty() ? auth::covers(kept.filter, query.filter) : kept.name == query.stream)
       return one;
-    if (has_some && parts.empty())
-      parts = "; the stream " + std::string(kept.name) + " keeps " + config::quoted(kept.filter);
+    if (has_some && parts.size() < kPartsBytes)
+      parts += "; the stream " + std::string(kept.name) + " keeps " + config::quoted(kept.filter);
   }
   if (!query.stream.empty())
     return Error{"there is no stream " + config::quoted(query.stream) + "; `streams` lists them"};
@@ -115,7 +116,7 @@ void Histories::begin(const std::string& tenant, const dist::QueueReceiver& stre
 bool Histories::fill(Open& open) {
   while (stream::Cursor* const cursor = open.source->scan.next()) {
     if (open.take) {
-      if (!open.take(cursor->front())) return true;
+      if (!open.take(*cursor)) return true;
       cursor->pop();
       continue;
     }
@@ -139,6 +140,7 @@ void Histories::go_on(std::uint64_t id, bool retries) {
   if (is_full || scan.is_at_end() || (is_readable && is_enough)) {
     open.page.more = !scan.is_at_end();
     open.page.position = scan.position();
+    open.page.was_overtaken = std::ranges::any_of(scan.cursors(), &stream::Cursor::was_overtaken);
     Open over = std::move(open_.extract(id).mapped());
     return over.done(std::move(over.page));
   }

@@ -27,8 +27,9 @@ class Histories {
   /// After this time, a partition that cannot be read is an error.
   static constexpr mqtt::TimeMs kTimeoutMs = 8000;
 
-  /// Takes a message in place of the page. If it returns false, the page ends before that message.
-  using Take = std::function<bool(const mqtt::PublicationView&)>;
+  /// Takes the cursor's next message in place of the page. If it returns false, the page ends
+  /// before that message.
+  using Take = std::function<bool(const stream::Cursor&)>;
   /// The words of an operator. For the times, see stream::time_of(); empty: no bound.
   struct Query {
     std::string tenant{};
@@ -51,6 +52,7 @@ class Histories {
     std::vector<Row> rows{};
     bool more = false;  ///< if the search has taken too long, the next page may be empty
     stream::Position position{};
+    bool was_overtaken = false;  ///< of any partition; see stream::Fetched
 
     std::string next() const;
   };
@@ -58,7 +60,9 @@ class Histories {
 
   Histories(LoopState& loop, StreamFetches& fetches) : loop_(loop), fetches_(fetches) {}
 
-  /// If no stream is `given`, the query chooses one of its tenant.
+  /// The stream that the query names, or one that has all of its filter.
+  Result<const dist::QueueReceiver*> choose(const Query& query);
+  /// If no stream is `given`, it chooses one.
   void read(const Query& query, Done done, const dist::QueueReceiver* given = nullptr);
   /// Gives `done` an empty page whose position is that of the node time `since_ms`.
   void locate(const std::string& tenant, const dist::QueueReceiver& stream, std::string filter,
@@ -78,7 +82,6 @@ class Histories {
     std::size_t bytes = 0;
   };
 
-  Result<const dist::QueueReceiver*> choose(const Query& query);
   Result<stream::Scan::Options> options_of(const Query& query, const stream::Layout& layout) const;
   void begin(const std::string& tenant, const dist::QueueReceiver& stream,
              stream::Scan::Options options, std::size_t limit, Done done, Take take = {});
