@@ -17,6 +17,7 @@
 #include "mqtt/admin/operations/json.h"
 #include "mqtt/admin/operations/recovery.h"
 #include "mqtt/admin/operations/views.h"
+#include "tools/skald/backfill.h"
 #include "tools/skald/erase.h"
 #include "tools/skald/import_users.h"
 #include "tools/skald/passwd.h"
@@ -525,6 +526,14 @@ void add_words(Command& command, admin::ReadTrace& trace) {
 int perform(const Command& command, admin::ReadTrace& trace, const Invocation& call) {
   if (command.subject == "client") std::swap(trace.name.id, trace.filter);
   return run_trace(trace, command.seconds, call);
+}
+
+void add_words(Command& command, admin::BackfillSink&) {
+  command.line.get_option("--since")->required();
+}
+
+int perform(const Command&, admin::BackfillSink& backfill, const Invocation& call) {
+  return run_backfill(backfill, call);
 }
 
 void add_words(Command& command, admin::SetLimit& limit) {

@@ -24,8 +24,9 @@ class ProgressBar {
     if (std::exchange(shown_, bar) != bar)
       std::fprintf(stderr, redraws_ ? "\r%s\033[K" : "%s\n", bar.c_str());
   }
-  void end() const {
-    if (redraws_) std::fputc('\n', stderr);
+  /// Ends the bar's line, so that other text can follow.
+  void end() {
+    if (redraws_ && !std::exchange(shown_, {}).empty()) std::fputc('\n', stderr);
   }
 
  private:

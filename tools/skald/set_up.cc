@@ -43,8 +43,8 @@ Status confirm_at_terminal(const std::string& what) {
 }
 
 Result<admin::Answer> ask_with_consent(admin::Question question, Invocation& call) {
-  if (admin::descriptor_of(question).planned_by == admin::PlannedBy::nobody)
-    return call.ask(question);
+  const admin::PlannedBy planner = admin::descriptor_of(question).planned_by;
+  if (planner == admin::PlannedBy::nobody) return call.ask(question);
   if (call.node_makes_plans()) {
     question.consent = call.consent;
   } else if (call.consent.dry_run) {
@@ -53,7 +53,7 @@ Result<admin::Answer> ask_with_consent(admin::Question question, Invocation& cal
   Result<admin::Answer> answer = call.ask(question);
   const auto* refused = answer ? answer->get_if<admin::Refused>() : nullptr;
   if (refused == nullptr || !refused->reason.ends_with(admin::Refused::kNeedsYes)) return answer;
-  if (call.node_makes_plans() && isatty(STDIN_FILENO) != 0) {
+  if (call.node_makes_plans() && planner != admin::PlannedBy::itself && isatty(STDIN_FILENO) != 0) {
     const Result<admin::Differences> plan = plan_of(question, call);
     if (const Status sure = plan ? consent_to(*plan, call) : plan.error(); !sure)
       return sure.error();

@@ -1,7 +1,5 @@
 #include "tools/skald/trace.h"
 
-#include <signal.h>
-
 #include <cstdio>
 #include <utility>
 #include <vector>
@@ -10,31 +8,13 @@
 #include "mqtt/admin/operations/json.h"
 #include "mqtt/admin/operations/trace_view.h"
 #include "mqtt/admin/operations/views.h"
+#include "tools/skald/interrupts.h"
 
 namespace skald::tools {
 
 namespace {
 
 constexpr std::uint64_t kAskAgainMs = 200;
-
-volatile sig_atomic_t stop_asked = 0;
-
-/// While this object exists, Ctrl-C stops only the trace, so the console keeps running.
-class Interrupts {
- public:
-  Interrupts() {
-    stop_asked = 0;
-    struct sigaction action {};
-    action.sa_handler = [](int) { stop_asked = 1; };
-    sigaction(SIGINT, &action, &before_);
-  }
-  ~Interrupts() { sigaction(SIGINT, &before_, nullptr); }
-  Interrupts(const Interrupts&) = delete;
-  Interrupts& operator=(const Interrupts&) = delete;
-
- private:
-  struct sigaction before_ {};
-};
 
 /// Prints trace lines to standard output, and remarks about them to standard error.
 class TracePrinter {
@@ -73,7 +53,7 @@ int run_trace(admin::ReadTrace question, std::uint64_t seconds, const Invocation
   const auto end = call.timer.now_ms() + 1000 * seconds;
   const Interrupts interrupts;
   TracePrinter printer(call.json, call.status);
-  for (bool is_first = true; stop_asked == 0; is_first = false) {
+  for (bool is_first = true; !interrupts.has_come(); is_first = false) {
     const Result<admin::Trace> trace = admin::expect<admin::Trace>(call.ask(question));
     if (!trace) return call.fail(trace.error().message);
     if (trace->busy) return call.fail("there are too many other traces; try again in some seconds");

@@ -8,6 +8,7 @@
 
 #include "config/keys.h"
 #include "mqtt/admin/known_tenants.h"
+#include "mqtt/admin/loop/backfill_queries.h"
 #include "mqtt/admin/loop/journal_queries.h"
 #include "mqtt/admin/loop/story_queries.h"
 #include "mqtt/admin/loop/traffic_queries.h"
@@ -575,6 +576,8 @@ void LoopQueries::execute(const Question& command, std::function<void(Answer)> d
   if (const auto* may = command.get_if<ExplainPermission>()) return done(explain(*may));
   if (const auto* past = command.get_if<ShowHistory>()) return read_history(*past, done);
   if (const auto* chart = command.get_if<ShowChart>()) return read_chart(*chart, done);
+  if (const auto* fill = command.get_if<BackfillSink>())
+    return backfill_sink(broker_.backfills(), *fill, command.consent.yes, node_, done);
   if (const auto* read = command.get_if<ReadJournal>())
     return read_journal(broker_.journal(), *read, done);
   if (const auto* line = command.get_if<ShowTimeline>())

@@ -43,6 +43,10 @@ std::optional<Audit> audit_of(Question question) {
     return Audit{journal::Kind::read, "backup " + hex_id(question.get<CopyRange>().copy)};
   const std::optional<journal::Kind> kind = kind_of(question);
   if (!kind) return std::nullopt;
+  // Only the first page is an entry of its own. The others have equal texts, and share a line.
+  if (const auto* fill = question.get_if<BackfillSink>(); fill != nullptr && !fill->after.empty())
+    return Audit{journal::Kind::read,
+                 "sink-backfill goes on, name=" + config::quoted(fill->name.substr(0, kShownMax))};
   // The page repeats this for each open branch of its tree. Equal texts share a line.
   if (const auto* latest = question.get_if<ListLatest>())
     return Audit{*kind,

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "config/keys.h"
+#include "mqtt/admin/operations/backfill.h"
 #include "mqtt/admin/operations/operation.h"
 #include "mqtt/admin/operations/set_up.h"
 #include "mqtt/admin/operations/units.h"
@@ -222,7 +223,7 @@ struct SkipBlockingMessage {
   Parameters parameters() { return {{"name", &name}}; }
 };
 
-inline constexpr Task<ListBridges, ListSinks, SinkCommand, SkipBlockingMessage,
+inline constexpr Task<ListBridges, ListSinks, SinkCommand, SkipBlockingMessage, BackfillSink,
                       EditSink<EditDefinition::add>, EditSink<EditDefinition::set>,
                       EditSink<EditDefinition::pause>, EditSink<EditDefinition::resume>,
                       EditSink<EditDefinition::remove>, EditBridge<EditDefinition::add>,

@@ -9,7 +9,7 @@ operations_lib = static_library('skald_operations', admin_schema[0],
         'trace_marks.cc', 'trace_view.cc', 'traffic.cc', 'units.cc',
         'usage.cc', 'views.cc', 'journal.cc', 'problems.cc', 'set_up.cc', 'chart.cc',
         'account_edits.cc', 'account_lists.cc', 'audit.cc', 'streams.cc', 'receipts.cc',
-        'account_plans.cc', 'plan.cc'),
+        'account_plans.cc', 'plan.cc', 'backfill.cc'),
   include_directories: root, implicit_include_directories: false, cpp_args: large_unit,
   dependencies: [config, auth, codec, problems, sink, stream, capnp_dep, jansson],
   override_options: cold_unit)

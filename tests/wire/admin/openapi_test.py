@@ -137,6 +137,7 @@ def manage(api):
     check(api.call("usage").budgets, "budgets")
     check(api.call("versions").nodes[0].version, "a version")
     api.refused("sink", name="none")
+    api.refused("sink_backfill", name="none", since="1h")
     api.command("unban", kind="client", name="a")
     for noun, name in (("user", "shop/bob"), ("tenant", "shop")):
         for verb in ("disable", "enable", "delete"):

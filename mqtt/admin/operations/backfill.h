@@ -1,0 +1,66 @@
+// The operation (operation.h) that feeds a sink from a stream. For its rules, see
+// mqtt/broker/publishing/backfills.h.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "mqtt/admin/operations/cluster_status.h"
+#include "mqtt/admin/operations/operation.h"
+#include "mqtt/admin/operations/plan.h"
+
+namespace skald::admin {
+
+/// One page, or the sum of several. Times are in ms since 1970.
+struct Backfilled {
+  std::string stream;
+  bool dry_run = false;
+  std::uint64_t messages = 0;  ///< they are in the sink's queue now, unless it is a dry run
+  std::uint64_t first_ms = 0;  ///< the earliest receipt among them; 0: there is none
+  std::uint64_t last_ms = 0;
+  std::uint64_t until_ms = 0;  ///< the end of the whole backfill
+  // The messages that are left out:
+  std::uint64_t expired = 0;
+  std::uint64_t sparkplug = 0;
+  std::vector<std::string> notes{};  ///< warnings for the operator
+  std::string waits_for{};           ///< why this page has moved nothing
+  std::uint64_t pause_ms = 0;        ///< from the start of this request to that of the next
+  bool more = false;
+  std::string next{};  ///< pass as `after`
+  SKALD_RECORD(stream, dry_run, messages, first_ms, last_ms, until_ms, expired, sparkplug, notes,
+               waits_for, pause_ms, more, next)
+
+  /// Adds the page that follows.
+  void add(Backfilled page);
+};
+
+struct BackfillSink {
+  using Answer = Backfilled;
+  static constexpr OperationInfo kInfo{
+      .name = "sink-backfill",
+      .help = "feed it past messages, from a stream that has its topics",
+      .details =
+          "The first request fixes the range, and sends nothing. While `more` is true, wait "
+          "`pause_ms`, and ask again with `after` set to `next`. Any node can go on.",
+      .role = config::Role::operate,
+      .handler = {Handler::first_loop}};
+  /// Why the backfill of a sink of type `mqtt` needs `yes`.
+  static constexpr const char* kRulePublishes =
+      "this rule publishes its rows as new messages: subscribers, streams and other sinks get "
+      "them, and retained rows replace newer values";
+
+  std::string name;
+  std::string since;
+  std::string until;
+  std::string stream;
+  std::string after;
+  std::uint64_t rate = 0;
+  bool dry_run = false;
+
+  Parameters parameters();
+  std::vector<Difference> effects(const Backfilled& range) const;
+  static std::string view(const Backfilled& answer, const ClusterStatus& status);
+};
+
+}  // namespace skald::admin
