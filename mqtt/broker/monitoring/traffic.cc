@@ -38,9 +38,10 @@ void Traffic::keep(std::string_view client_id, const mqtt::PublicationView& publ
   trim(*last_);
 }
 
-void Traffic::keep_value(std::string_view client_id, const mqtt::PublicationView& publication) {
+void Traffic::keep_value(const auth::IdentityRef& publisher, std::string_view client_id,
+                         const mqtt::PublicationView& publication) {
   if (publication.tenant.data() != last_name_) choose(publication.tenant);
-  last_->values.keep(client_id, publication.topic, publication.payload, now_ms_);
+  last_->values.keep(client_id, publication.topic, publication.payload, now_ms_, publisher);
   trim(*last_);
 }
 

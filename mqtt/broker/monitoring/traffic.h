@@ -49,7 +49,8 @@ class Traffic {
     return true;
   }
   /// Keeps the payload of a sample, once its client has proved to have the right to the topic.
-  void keep_value(std::string_view client_id, const mqtt::PublicationView& publication);
+  void keep_value(const auth::IdentityRef& publisher, std::string_view client_id,
+                  const mqtt::PublicationView& publication);
   void connected(std::string_view tenant, std::string_view client_id);
   void forget(absl::FunctionRef<bool(std::string_view tenant)> is_gone);
   void forget_values(std::string_view tenant) {

@@ -160,7 +160,7 @@ void ClientPublishes::receive(Connection& from, mqtt::PublicationView& publicati
       parts_.traffic.published(publication.tenant, session.client_id(), publication);
   if (!passes_checks(from, publication)) return;
   if (is_sample) [[unlikely]]
-    parts_.traffic.keep_value(session.client_id(), publication);
+    parts_.traffic.keep_value(from.identity(), session.client_id(), publication);
   if (session.limits().publisher_properties) [[unlikely]] {
     add_publisher_properties(publication, session.client_id(), from.identity()->user,
                              loop_.node.shared.wall_time(), properties_);
