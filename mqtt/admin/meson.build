@@ -2,7 +2,8 @@ subdir('operations')
 # A unit for each core that it reads, so that an edit of that core rebuilds only its queries.
 admin_units = {
   'loop_queries': [warm_unit, files('loop/journal_queries.cc', 'loop/loop_queries.cc',
-    'loop/story_queries.cc', 'loop/traffic_queries.cc', 'loop/backfill_queries.cc')],
+    'loop/story_queries.cc', 'loop/traffic_queries.cc', 'loop/backfill_queries.cc',
+    'loop/trial_queries.cc')],
   'store_queries': [warm_unit, files('store/queue_queries.cc', 'store/retained_lists.cc',
     'store/store_backup.cc', 'store/store_commands.cc', 'store/store_queries.cc',
     'store/stream_queries.cc')],
@@ -11,9 +12,11 @@ admin_units = {
     'node_readings.cc', 'own_operations.cc', 'own_parts.cc', 'room_answers.cc',
     'set_up_commands.cc', 'statistics.cc', 'stats.cc', 'status_rounds.cc', 'tenant_limits.cc',
     'planning.cc', 'plans/client_plans.cc', 'plans/message_plans.cc', 'plans/node_plans.cc',
-    'plans/queue_plans.cc', 'shared_users.cc')],
+    'plans/queue_plans.cc', 'shared_users.cc', 'trial/rights_change.cc',
+    'trial/trial_part.cc')],
 }
-admin_dependencies = [operations, client, setup, tenant, lifecycle, dispatch, session, trace]
+admin_dependencies = [operations, client, setup, tenant, lifecycle, dispatch, session, trace,
+  dependency('absl_strings')]
 admin_libs = []
 foreach name, unit : admin_units
   admin_libs += static_library('skald_' + name, unit[1], override_options: unit[0],

@@ -6,7 +6,7 @@ admin_schema_lib = static_library('skald_admin_schema', admin_schema, dependenci
 operations_lib = static_library('skald_operations', admin_schema[0],
   files('admin_codec.cc', 'descriptor.cc',
         'gathering.cc', 'json.cc', 'message.cc', 'recovery.cc',
-        'trace_marks.cc', 'trace_view.cc', 'traffic.cc', 'units.cc',
+        'trace_marks.cc', 'trace_view.cc', 'traffic.cc', 'trial.cc', 'units.cc',
         'usage.cc', 'views.cc', 'journal.cc', 'problems.cc', 'set_up.cc', 'chart.cc',
         'account_edits.cc', 'account_lists.cc', 'audit.cc', 'streams.cc', 'receipts.cc',
         'account_plans.cc', 'plan.cc', 'backfill.cc'),
