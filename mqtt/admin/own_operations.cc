@@ -279,10 +279,10 @@ void OwnOperations::use_records(Question question, const Requester& by) {
   if (done.is<Refused>()) return by.reply(std::move(done));
   Requester advised = by;
   advised.reply = advising_on_shared_users(calls_, question, changes, by.reply);
-  add_losses(plan_of(changes, accounts),
-             planning(question, advised, [this, changes, done](Reply reply) {
-               calls_.commit(changes, done, std::move(reply));
-             }));
+  const auto commit = [this, changes, done](Reply reply) {
+    calls_.commit(changes, done, std::move(reply));
+  };
+  add_losses(plan_of(changes, accounts), planning(question, advised, commit).trying(changes));
 }
 
 Planning OwnOperations::planning(const Question& command, const Requester& by,
@@ -292,7 +292,9 @@ Planning OwnOperations::planning(const Question& command, const Requester& by,
     if (!plan) return reply(Refused{plan.error().message});
     if (auto answer = answer_instead(*plan, consent)) return reply(std::move(*answer));
     const auto effects = std::make_shared<std::vector<Difference>>(std::move(plan->differences));
-    execute([reply, effects](Answer answer) {
+    execute([reply, effects, gaps = gaps_in(*plan)](Answer answer) {
+      if (auto* done = answer.get_if<Done>()) done->text += gaps;
+      if (auto* saved = answer.get_if<Saved>()) saved->text += gaps;
       if (!answer.is<Refused>()) answer.effects = effects;
       reply(std::move(answer));
     });

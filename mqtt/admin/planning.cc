@@ -1,6 +1,7 @@
 #include "mqtt/admin/planning.h"
 
 #include "mqtt/admin/operations/descriptor.h"
+#include "mqtt/admin/operations/trial.h"
 #include "mqtt/admin/plans/plans.h"
 
 namespace skald::admin {
@@ -22,6 +23,23 @@ void Planning::try_step(setup::Step step, Differences plan) const {
     done(std::move(plan));
   };
   calls.command({Executor::set_up}, TryStep{std::move(step)}, tried);
+}
+
+Planning Planning::trying(const records::Changes& changes) const {
+  TryOnTraffic tried;
+  tried.add(changes, *node.records());
+  Planning first = *this;
+  if (tried.empty()) return first;
+  first.done = [tried, last = *this](Result<Differences> plan) {
+    if (!plan) return last.done(std::move(plan));
+    last.look_up(tried, [tried, last, plan](const Trial& trial) {
+      last.with_status([tried, last, trial, whole = *plan](const ClusterStatus& known) mutable {
+        add_findings(tried, trial, known, whole);
+        last.done(std::move(whole));
+      });
+    });
+  };
+  return first;
 }
 
 /// A command without an overload of plan() in plans.h does not compile.

@@ -62,6 +62,8 @@ struct Planning {
 
   /// Ends the planning. The last effect of `plan` gets the loss of `step`, which then needs a yes.
   void try_step(setup::Step step, Differences plan) const;
+  /// Returns a planning that, before it ends, tries the changed roles and users on recent traffic.
+  Planning trying(const records::Changes& changes) const;
 
  private:
   template <class Expected>

@@ -177,20 +177,31 @@ class SetUpRun {
 
   Status describe_steps() {
     planned_us_ = node_.monotonic_us();
-    CountBarred roles;
     for (const setup::Step& step : steps_) {
       if (!step.changes()) continue;
-      const Result<std::string> loss = loss_of(step, roles);
+      const Result<std::string> loss = loss_of(step);
       if (!loss) return loss.error();
       answer_.differences.push_back(effect_of(step));
       answer_.differences.back().loss = *loss;
       answer_.needs_yes |= !loss->empty();
     }
+    return try_on_traffic();
+  }
+
+  /// Tries all steps together, because a right may move from one role of a client to another.
+  Status try_on_traffic() {
+    TryOnTraffic tried;
+    for (const setup::Step& step : steps_) tried.add(step.id, step.before, step.after);
+    if (tried.empty()) return {};
+    const auto trial = expect<Trial>(calls_.ask(tried));
+    if (!trial) return trial.error();
+    const auto status = expect<ClusterStatus>(calls_.ask(ShowStatus{}));
+    if (!status) return status.error();
+    add_findings(tried, *trial, *status, answer_);
     return {};
   }
 
-  /// `roles` has those of earlier steps, because a client may need only one of its roles.
-  Result<std::string> loss_of(const setup::Step& step, CountBarred& roles) {
+  Result<std::string> loss_of(const setup::Step& step) {
     if (step.id.holds_messages()) return setup::loss_of(step, declared_.held[step.id]);
     if (step.id.kind == setup::Kind::sink)
       return setup::loss_of(step, declared_.held[queues_of(step).rbegin()->first]);
@@ -199,14 +210,7 @@ class SetUpRun {
     const std::string rules = absl::StrJoin(step.after->at("rules"), "\n");
     for (const std::string& warning : auth::rule_warnings(rules))
       answer_.notes.push_back(step.id.title() + ": " + warning);
-    if (!step.before) return std::string();
-    if (!has_time_to_count()) return std::string("can close clients, which were not counted");
-    roles.roles.push_back(step.id.name);
-    roles.rules.push_back(rules);
-    const auto barred = expect<Count>(calls_.ask(roles));
-    if (!barred) return barred.error();
-    const std::uint64_t before = std::exchange(barred_, barred->count);
-    return barred_ > before ? "closes " + std::to_string(barred_ - before) + " clients" : "";
+    return std::string();
   }
 
   Result<std::string> loss_in_tenant(const setup::Step& step) {
@@ -283,7 +287,7 @@ class SetUpRun {
   /// Waits until all nodes obey the limits, sinks and bridges that were committed.
   void await_nodes() {
     if (!std::exchange(is_news_, false)) return;
-    const CountBehind question{{}, records::revision_of(*node_.records())};
+    const CountBehind question{records::revision_of(*node_.records())};
     await([&] {
       const auto behind = expect<Count>(calls_.ask(question));
       return behind && behind->count == 0;
@@ -343,7 +347,6 @@ class SetUpRun {
   std::vector<Difference> uncommitted_;  // the effects of `changes_`
   std::vector<Difference> effects_;
   Differences answer_;
-  std::uint64_t barred_ = 0;
   std::uint64_t planned_us_ = 0;
   bool is_news_ = false;  // records have changed since await_nodes()
   bool awaits_bridges_ = true;

@@ -601,7 +601,11 @@ int perform(const Command& command, admin::ImportUsers& model, const Invocation&
     return print(call.json ? admin::json_of(admin::Answer(*plan)) : plan->text());
   }
   admin::Saved all{command.file + " is imported"};
-  const Status done = import_users(*lines, model, call.ask, [&](const admin::Saved& saved) {
+  Invocation asking = call;
+  const auto ask = [&](admin::Question batch) {
+    return ask_with_consent(std::move(batch), asking);
+  };
+  const Status done = import_users(*lines, model, ask, [&](const admin::Saved& saved) {
     for (const admin::SecretMade& one : saved.secrets) {
       call.json ? all.secrets.push_back(one) : void(print(one.name + ":" + one.secret + "\n"));
     }

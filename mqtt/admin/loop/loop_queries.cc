@@ -12,6 +12,7 @@
 #include "mqtt/admin/loop/journal_queries.h"
 #include "mqtt/admin/loop/story_queries.h"
 #include "mqtt/admin/loop/traffic_queries.h"
+#include "mqtt/admin/loop/trial_queries.h"
 #include "mqtt/admin/operations/catalog.h"
 #include "mqtt/admin/operations/message_row.h"
 #include "mqtt/admin/operations/trace_marks.h"
@@ -294,17 +295,8 @@ Part LoopQueries::part(const ListWaits& question, const std::string& resume) {
 }
 
 template <>
-Part LoopQueries::part(const CountBarred& question, const std::string& resume) {
-  const auto table = std::make_shared<records::Table>(*node_.records());
-  for (std::size_t i = 0; i < std::min(question.roles.size(), question.rules.size()); ++i)
-    table->set(records::key_of(records::Kind::role, question.roles[i]), question.rules[i]);
-  const auth::DirectoryRef users = node_.rules()->users->with(table);
-  Count found;
-  std::string next = each(resume, [&](const broker::Connection& one) {
-    found.count += is_connected(one) && !one.peer().own &&
-                   users->why_barred(*one.identity(), one.client_id()) != nullptr;
-  });
-  return {found, std::move(next)};
+Part LoopQueries::part(const TryOnTraffic& question, const std::string& resume) {
+  return trial_on(broker_, node_, question, resume);
 }
 
 template <>

@@ -9,6 +9,7 @@
 #include "mqtt/admin/operations/cluster_status.h"
 #include "mqtt/admin/operations/operation.h"
 #include "mqtt/admin/operations/plan.h"
+#include "mqtt/admin/operations/trial.h"
 
 namespace skald::admin {
 
@@ -176,33 +177,20 @@ struct Count {
   std::uint64_t count = 0;
   SKALD_RECORD(count)
 };
-struct Counting {
-  using Answer = Count;
-  void merge(Count& whole, Count& part) const { whole.count += part.count; }
-};
-
-/// Internal: counts the clients that would be closed if the roles had these rules.
-struct CountBarred : Counting {
-  static constexpr OperationInfo kInfo{.name = "count_barred",
-                                       .handler = {Handler::parts, Handler::loops, Handler::all}};
-
-  std::vector<std::string> roles{};
-  std::vector<std::string> rules{};
-
-  Parameters parameters() { return {{"roles", &roles}, {"rules", &rules}}; }
-};
 
 /// Internal: counts the nodes that do not obey this revision of the records yet.
-struct CountBehind : Counting {
+struct CountBehind {
+  using Answer = Count;
   static constexpr OperationInfo kInfo{.name = "count_behind",
                                        .handler = {Handler::parts, Handler::own, Handler::all}};
 
   std::uint64_t revision = 0;
 
   Parameters parameters() { return {{"revision", &revision}}; }
+  void merge(Count& whole, Count& part) const { whole.count += part.count; }
 };
 
-inline constexpr Task<ExportSetUp, DiffSetUp, ApplySetUp, ListKeys, ListDefinitions, CountBarred,
+inline constexpr Task<ExportSetUp, DiffSetUp, ApplySetUp, ListKeys, ListDefinitions, TryOnTraffic,
                       CountBehind>
     kSetUpTask{"The set-up"};
 

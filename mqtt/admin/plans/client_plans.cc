@@ -1,7 +1,7 @@
 // The plans of commands about clients, and about the users and tenants that they belong to.
-#include "config/base/text.h"
 #include "mqtt/admin/plans/plans.h"
 #include "mqtt/admin/tenant_limits.h"
+#include "mqtt/auth/explain.h"
 
 namespace skald::admin {
 namespace {
@@ -59,11 +59,6 @@ ListClients clients_of(const std::string& tenant, const std::string& user = {}) 
   whose.tenant = tenant;
   whose.user = user;
   return whose;
-}
-
-config::Definition rules_of(std::string_view lines) {
-  const std::vector<std::string_view> rules = pieces_of(lines, '\n');
-  return {{"rules", config::DefinitionValue(rules.begin(), rules.end())}};
 }
 
 /// True if the command closes the connections of its user.
@@ -136,12 +131,9 @@ void add_losses(Differences plan, const Planning& planning) {
   const Question& command = planning.command;
   if (plan.differences.empty()) return planning.done(std::move(plan));
   const Difference last = plan.differences.back();
-  if (const auto* role = command.get_if<SetRole>(); role != nullptr && last.action == "change") {
-    const records::TableRef table = planning.node.records();
-    return planning.try_step({{setup::Kind::role, {}, role->name},
-                              rules_of(table->find(key_of(records::Kind::role, role->name))),
-                              rules_of(role->rules)},
-                             std::move(plan));
+  if (const auto* role = command.get_if<SetRole>()) {
+    for (const std::string& warning : auth::rule_warnings(role->rules))
+      plan.notes.push_back("role " + role->name + ": " + warning);
   }
   if (command.is<DeleteTenant>() && last.action == "delete" && planning.is_dry_run()) {
     Planning on_purpose = planning;

@@ -1,6 +1,7 @@
 #include "mqtt/admin/store/store_queries.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <iterator>
 #include <map>
 #include <utility>
@@ -12,6 +13,7 @@
 #include "mqtt/admin/store/receipt_queries.h"
 #include "mqtt/admin/store/store_commands.h"
 #include "mqtt/admin/store/stream_queries.h"
+#include "mqtt/admin/trial/trial_part.h"
 #include "mqtt/inbox/keys.h"
 #include "mqtt/stores/dist_service.h"
 #include "mqtt/stores/inbox_peers.h"
@@ -167,6 +169,63 @@ Part part(host::Store& store, const ShowQueue& question, const std::string&, Wal
   return {std::move(found), {}};
 }
 
+/// Tries a change of rights on an absent session, and on its messages from `from` on; 0 is the
+/// beginning. Returns the message at which to go on, or 0 at the end.
+inbox::Seq try_session(host::Store& store, const inbox::Session& session, inbox::Seq from,
+                       TrialPart& part) {
+  if (session.online()) return 0;
+  const inbox::Name stored = inbox::name_of(session.key());
+  const ClientName name{stored.tenant, stored.client_id};
+  const std::vector<RightsChange> changes = part.changes_of_absent(name, session.user());
+  if (changes.empty()) return 0;
+  const auto add = [&](const char* kind, const auto& loss_of) {
+    part.spend();
+    return std::ranges::any_of(
+        changes, [&](const RightsChange& one) { return part.add(kind, loss_of(one), 1, &name); });
+  };
+  if (from == 0) {
+    add(Finding::kRefused, std::mem_fn(&RightsChange::of_login));
+    bool loses = false;
+    session.inbox->subscriptions.for_each([&](std::string_view filter, const inbox::Subscription&) {
+      loses = loses || add(Finding::kSubscriptions,
+                           [filter](const auto& one) { return one.of_subscription(filter); });
+    });
+  }
+  if (session.inbox->traffic().messages.empty()) return 0;
+  const broker::MessagesFetched fetched =
+      stores::fetch_messages({.name = stored,
+                              .session = 0,
+                              .from = std::max<inbox::Seq>(from, 1),
+                              .max_messages = TrialPart::kAtOnce,
+                              .max_bytes = kFetchBytes},
+                             store.placement().led_here(inbox::inbox_prefix(stored)), store);
+  for (const inbox::Message& message : fetched.messages) {
+    const std::string_view topic = message.publication->topic();
+    part.spend(message.publication->size_bytes() * TrialPart::kAtOnce / kFetchBytes);
+    add(Finding::kQueued,
+        [topic](const auto& one) { return one.of(auth::Action::receive, topic); });
+  }
+  return fetched.failed || fetched.at_tail ? 0 : fetched.next;
+}
+
+/// A position has the next message of a session, a space, and the position before that session.
+Part try_sessions(host::Store& store, const Node& node, const TryOnTraffic& question,
+                  const std::string& resume) {
+  if (question.keys.empty()) return {Trial{}, {}};
+  TrialPart part(question, node, resume);
+  inbox::Seq from = std::strtoull(part.position().c_str(), nullptr, 10);
+  std::string at = part.position().substr(part.position().find(' ') + 1);
+  for (; part.has_room(); part.spend()) {
+    const inbox::Seq first = std::exchange(from, 0);
+    const std::string next = each_session(store, at, 1, [&](const inbox::Session& session) {
+      from = try_session(store, session, first, part);
+    });
+    if (next.empty()) return part.finish({});
+    if (from == 0) at = next;
+  }
+  return part.finish(std::to_string(from) + " " + at);
+}
+
 /// Lists requests that have waited at least kLongWaitMs, for another node's answer or for a commit.
 Part part(host::Store& store, const ListWaits& question, const std::string&) {
   Waits found;
@@ -315,6 +374,8 @@ Part StoreQueries::answer(const PartWanted& wanted) {
   if (const auto* copy = question.get_if<CopyRange>()) return backups_.answer(*copy);
   if (const auto* recover = question.get_if<RecoverRange>())
     return {recover_range(store_, *recover, node_.options().node.name), {}};
+  if (const auto* trial = question.get_if<TryOnTraffic>())
+    return try_sessions(store_, node_, *trial, wanted.resume);
   Part found;
   host::Store& store = store_;
   const WallTime wall = node_.wall_time();

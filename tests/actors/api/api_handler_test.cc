@@ -63,9 +63,10 @@ BOOST_AUTO_TEST_SUITE(handler)
 /// the node's machine. In particular, `fail` must not be reachable from the network.
 BOOST_AUTO_TEST_CASE(all_questions_but_twelve_are_operations) {
   BOOST_TEST(operations().size() == admin::descriptors().size() - 12);
-  for (const std::string name : {"open_console", "copy_range", "copies", "open_client", "fail",
-                                 "health", "move_clients", "skip_blocking_message", "count_barred",
-                                 "count_behind", "forget_clients", "users_in_use"}) {
+  for (const std::string name :
+       {"open_console", "copy_range", "copies", "open_client", "fail", "health", "move_clients",
+        "skip_blocking_message", "try_on_traffic", "count_behind", "forget_clients",
+        "users_in_use"}) {
     BOOST_REQUIRE(admin::find_descriptor(name) != nullptr);
     for (const char* method : {"GET", "POST"}) {
       BOOST_TEST(
