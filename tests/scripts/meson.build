@@ -15,3 +15,8 @@ foreach folder : ['access', 'api', 'cluster', 'devices', 'operators', 'problems'
 endforeach
 test('mistakes in scripts', python, env: python_env, suite: 'scripts',
   args: [files('runner/mistakes_test.py'), script_runner])
+edits = files('setup/edits_test.py')
+test('random edits', python, env: python_env, suite: 'scripts',
+  args: [edits, script_runner, '1', '3'], timeout: 120)
+test('more random edits', python, env: python_env, suite: ['scripts', 'slow'],
+  args: [edits, script_runner, '4', '40'], timeout: 600)
