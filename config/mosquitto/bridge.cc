@@ -75,6 +75,7 @@ class BridgeTranslator {
     } else {
       state_topic();
       note_client_id();
+      note_expiry();
       rows_.push_back({Rule::taken, old_.place, title(), "[[bridge]] name = " + quoted(name()),
                        "stop Mosquitto's bridge before this one starts"});
     }
@@ -171,6 +172,16 @@ class BridgeTranslator {
                      "the remote broker's session, rules and state topic of the old id no longer "
                      "apply, and bridges of this name on other hosts would share the new id; set "
                      "`client_id` to keep the old one"});
+  }
+
+  /// Mosquitto keeps the messages for its own bridge for ever.
+  void note_expiry() {
+    const Line* expiry = find("bridge_session_expiry_interval");
+    if (expiry != nullptr && expiry->word() != "0") return;
+    const std::string days = std::to_string(BridgeOptions().session_expiry_s / 86'400);
+    rows_.push_back({Rule::other, old_.place, title(),
+                     "its waiting messages are dropped after an outage of " + days + " days",
+                     "raise `session_expiry_s` to keep them longer"});
   }
 
   static std::string number(std::string_view word, std::int64_t least, std::int64_t most) {

@@ -60,9 +60,12 @@ constexpr Option kOptions[] = {
   {"max_packet_size", Group::broker, Rule::taken, "mqtt", "max_packet_size",
    "without it 16 MiB; Mosquitto takes 256 MiB"},
   {"max_queued_bytes", Group::broker, Rule::taken, "mqtt", "max_queued_bytes",
-   "without it 64 MiB for each session; Mosquitto has no limit", kNoQueueLimit},
+   "without it 64 MiB for each session, or 64 GiB beside `max_queued_messages`; Mosquitto has no "
+   "limit. Topics and properties count, too. It also raises `max_group_bytes`", kNoQueueLimit},
   {"max_queued_messages", Group::broker, Rule::taken, "mqtt", "max_queued_messages",
-   "without it only bytes are limited; Mosquitto keeps 1000 messages"},
+   "without it only bytes are limited; Mosquitto keeps 1000 messages. It also raises "
+   "`max_queued_bytes` and `max_group_bytes`; the [share of disk and memory](../guides/room.md) "
+   "still holds"},
   {"memory_limit", Group::broker, Rule::missing, "", "",
    "`[node] queue_memory_bytes` limits the queues, `MemoryMax=` of systemd the process"},
   {"message_size_limit", Group::broker, Rule::other, "tenant.default", "MaxUserPayloadBytes",
@@ -208,7 +211,7 @@ constexpr Option kOptions[] = {
   {"bridge_psk", Group::bridge, Rule::guards, "", "",
    "there is no TLS with pre-shared keys; use certificates"},
   {"bridge_receive_maximum", Group::bridge, Rule::other, "bridge", "max_inflight",
-   "in both directions"},
+   "in both directions; `[mqtt] max_inflight` also limits those to the other broker"},
   {"bridge_reload_type", Group::bridge, Rule::needless, "", "", ""},
   {"bridge_require_ocsp", Group::bridge, Rule::guards, "", "",
    "Skald does not ask whether a certificate has been revoked", 0, kOff},

@@ -70,7 +70,7 @@ class Translator {
     for (const Line& line : broker_.settled) {
       row(Rule::needless, line.place, shown(line), "", "built in here, or used by no listener");
     }
-    large_payloads();
+    implied_limits();
     sums();
     for (const OldBridge& bridge : broker_.bridges) {
       if (auto table = translate_bridge(bridge, made_.rows)) bridges_.push_back(std::move(*table));
@@ -183,16 +183,14 @@ class Translator {
     // An unsupported flag matters only if the line changes it from Mosquitto's default. All these
     // flags default to false, except connection_messages.
     const bool wanted = line.name == "connection_messages" ? !is_on(&line) : line.word() != "false";
-    if (option.rule == Rule::missing && (!wanted || line.word() == "0")) {
-      return row(Rule::taken, line.place, shown(line), "", kAsHere);
-    }
+    if (option.rule == Rule::missing && (!wanted || line.word() == "0")) return needs_no_key(line);
     if (line.name == "persistence" || line.name == "retained_persistence") return persistence(line);
     if (line.name == "log_type") {
       return set(log_, "[log]", "level", quoted(level_of(line)), line, option.note);
     }
     if (line.name == "message_size_limit") {
       const std::optional<std::int64_t> size = number_of(line);
-      if (!size || *size <= 0) return row(Rule::taken, line.place, shown(line), "", kAsHere);
+      if (!size || *size <= 0) return needs_no_key(line);
       return set(tenant_, "[tenant.default]", option.key, std::to_string(*size), line, option.note);
     }
     const Key* key = find_key(option.section, option.key);
@@ -206,8 +204,7 @@ class Translator {
     Table& table = option.section == "mqtt" ? mqtt_ : option.section == "admin" ? admin_ : log_;
     const std::string title = "[" + std::string(option.section) + "]";
     if (type_name(key) == "boolean") {
-      return set(table, title, key.name,
-                 line.word() == "true" || line.word() == "1" ? "true" : "false", line, "");
+      return set(table, title, key.name, is_on(&line) ? "true" : "false", line, limit_beside(line));
     }
     const bool is_duration = line.name == "persistent_client_expiration";
     std::optional<std::int64_t> number = is_duration ? duration_of(line) : number_of(line);
@@ -218,27 +215,71 @@ class Translator {
     }
     if (*number <= 0) number = option.for_zero;
     const std::int64_t near = std::clamp(*number, key.min, key.max);
-    std::string note;
+    std::string note = limit_beside(line);
     if (near != *number) {
-      note = std::to_string(near) + " is the " + (near == key.min ? "least" : "most") + " here";
+      note = std::to_string(near) + " is the " + (near == key.min ? "least" : "most") + " here" +
+             (note.empty() ? "" : "; ") + note;
     }
     set(table, title, key.name, std::to_string(near), line, note);
   }
 
-  /// Raises Skald's default limits if they are too small for payloads of `message_size_limit`.
-  void large_payloads() {
+  /// Raises the defaults of limits that Mosquitto lacks, where they would undercut a line.
+  void implied_limits() {
     constexpr std::int64_t kBesidePayload = 128 << 10;  // room for the topic and properties
-    const Line* limit = find_line(broker_.options, "message_size_limit");
-    const std::int64_t payload = limit == nullptr ? 0 : number_of(*limit).value_or(0);
     const MqttOptions usual;
-    const std::pair<std::string_view, std::uint64_t> needs[] = {
-        {"max_packet_size", usual.max_packet_size}, {"max_queued_bytes", usual.max_queued_bytes}};
-    for (const auto& [name, by_default] : needs) {
-      const std::int64_t most = find_key("mqtt", name)->max;
-      const std::int64_t size = std::min(payload, most - kBesidePayload) + kBesidePayload;
-      if (broker_.options.contains(name) || std::cmp_less_equal(size, by_default)) continue;
-      set(mqtt_, "[mqtt]", name, std::to_string(size), *limit, "room for such a payload");
+    std::map<std::string_view, std::uint64_t> now{{"max_packet_size", usual.max_packet_size},
+                                                  {"max_queued_bytes", usual.max_queued_bytes},
+                                                  {"max_group_bytes", usual.max_group_bytes}};
+    const auto raise = [&](std::string_view key, std::string_view option, std::int64_t size,
+                           std::string_view note) {
+      const Line* line = find_line(broker_.options, option);
+      size = std::min(size, find_key("mqtt", key)->max);
+      if (line == nullptr || broker_.options.contains(key) || std::cmp_less_equal(size, now[key]))
+        return;
+      now[key] = static_cast<std::uint64_t>(size);
+      set(mqtt_, "[mqtt]", key, std::to_string(size), *line, note);
+    };
+    const auto given = [this](std::string_view option) {
+      const Line* line = find_line(broker_.options, option);
+      return line == nullptr ? 0 : std::min(number_of(*line).value_or(0), INT64_MAX / 2);
+    };
+    const std::int64_t bytes =
+        given("max_queued_bytes") > 0 ? given("max_queued_bytes") : INT64_MAX;
+    const std::int64_t payload = given("message_size_limit") + kBesidePayload;
+    raise("max_queued_bytes", "max_queued_messages", bytes, "Mosquitto does not limit the bytes");
+    for (const char* option : {"max_queued_bytes", "max_queued_messages"})
+      raise("max_group_bytes", option, bytes, "a shared group has a queue of its own here");
+    raise("max_packet_size", "message_size_limit", payload, "room for such a payload");
+    raise("max_queued_bytes", "message_size_limit", payload, "room for such a payload");
+    raise("max_queued_bytes", "max_packet_size", given("max_packet_size"),
+          "room for such a packet");
+  }
+
+  /// Names the limit of Skald that holds although the line allows more; empty if there is none.
+  std::string limit_beside(const Line& line) const {
+    const auto lacks = [this](std::string_view name) { return !broker_.options.contains(name); };
+    const MqttOptions usual;
+    if (line.name == "max_queued_messages" || line.name == "max_queued_bytes") {
+      return "a queue also stops at its share of disk and memory, see `skald ctl usage`" +
+             (lacks("persistent_client_expiration")
+                  ? "; an absent MQTT 3 session ends after " +
+                        std::to_string(usual.v3_session_expiry_s / 86'400) +
+                        " days, see `[mqtt] v3_session_expiry_s`"
+                  : "");
     }
+    if (line.name == "message_size_limit" && lacks("max_packet_size"))
+      return "`[mqtt] max_packet_size` still limits a packet to " +
+             std::to_string(usual.max_packet_size >> 20) + " MiB";
+    if (line.name == "memory_limit") return "`[node] queue_memory_bytes` still limits the queues";
+    if (line.name == "max_inflight_bytes") return note_of(*find_option(line.name));
+    if (line.name == "retain_available" && is_on(&line))
+      return "`[mqtt] max_retained_messages` and `max_retained_bytes` limit them";
+    return {};
+  }
+
+  void needs_no_key(const Line& line) {
+    const std::string limit = limit_beside(line);
+    row(Rule::taken, line.place, shown(line), "", limit.empty() ? kAsHere : limit);
   }
 
   void persistence(const Line& line) {

@@ -130,8 +130,15 @@ BOOST_AUTO_TEST_CASE(limits_keep_their_meaning) {
   };
   BOOST_TEST(rest("max_inflight_messages 0\n") == "allow_anonymous = true | max_inflight = 65535");
   BOOST_TEST(rest("max_inflight_messages 1\n") == "allow_anonymous = true | max_inflight = 20");
-  BOOST_TEST(rest("max_queued_bytes 0\n") ==
-             "allow_anonymous = true | max_queued_bytes = 68719476736");
+  const std::string all_bytes = "max_queued_bytes = 68719476736 | max_group_bytes = 8589934592";
+  BOOST_TEST(rest("max_queued_bytes 0\n") == "allow_anonymous = true | " + all_bytes);
+  BOOST_TEST(rest("max_queued_messages 525600\nmessage_size_limit 1000\n") ==
+             "allow_anonymous = true | max_queued_messages = 525600 | " + all_bytes +
+                 " | [tenant.default] | MaxUserPayloadBytes = 1000");
+  BOOST_TEST(rest("max_queued_messages 9\nmax_queued_bytes 5000\n") ==
+             "allow_anonymous = true | max_queued_bytes = 5000 | max_queued_messages = 9");
+  BOOST_TEST(rest("max_packet_size 100000000\n") ==
+             "allow_anonymous = true | max_packet_size = 100000000 | max_queued_bytes = 100000000");
   BOOST_TEST(rest("persistent_client_expiration 2w\n") ==
              "allow_anonymous = true | v3_session_expiry_s = 1209600");
   BOOST_TEST(rest("sys_interval 0\nlog_type error\nlog_type notice\n") ==
@@ -156,6 +163,24 @@ BOOST_AUTO_TEST_CASE(limits_keep_their_meaning) {
              "MaxUserPayloadBytes = 20000000");
   BOOST_TEST(rest("max_queued_messages many\n") ==
              "m.conf:3: max_queued_messages many: Mosquitto does not understand this value");
+}
+
+BOOST_AUTO_TEST_CASE(a_limit_that_still_holds_is_named) {
+  const std::pair<std::string, const char*> kCases[] = {
+      {"max_queued_messages 525600", "share of disk and memory"},
+      {"max_queued_bytes 0", "ends after 60 days"},
+      {"message_size_limit 0", "`[mqtt] max_packet_size` still limits a packet to 16 MiB"},
+      {"memory_limit 0", "queue_memory_bytes"},
+      {"max_inflight_bytes 0", "write_buffer_high"},
+      {"retain_available true", "max_retained_messages"},
+      {kBridge, "after an outage of 24 days"}};
+  for (const auto& [line, words] : kCases) {
+    const auto made = import_text(line, usual_request());
+    BOOST_REQUIRE(made.ok());
+    std::string report;
+    for (const Row& row : made->rows) report += row.now + row.note + "\n";
+    BOOST_TEST(report.find(words) != std::string::npos, line << ": " << report);
+  }
 }
 
 /// These options restrict access in Mosquitto, but Skald cannot enforce them. The import must not

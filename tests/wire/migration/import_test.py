@@ -1,14 +1,16 @@
 """skald import: configurations of Mosquitto, as people have them. The same clients use the old
 broker, where it is installed, and then the node that the import has made."""
+import json
 import os
 import shutil
 import socket
 
+from tests.wire.bridges.ends import client
 from tests.wire.certificates import Authority
-from tests.wire.harness import OWN, Skip, folder, have, main, memory
+from tests.wire.harness import OWN, Skip, folder, have, main, memory, slow
 from tests.wire.listeners.transports import WebClient
 from tests.wire.migration.old_site import USERS, Mosquitto, Moved, Site, listening, run
-from tools.testbed import PATIENCE, Node, check, equal, read_file, until
+from tools.testbed import PATIENCE, Node, check, ctl, equal, read_file, until
 from tools.testbed.packets import connect, publish, suback, subscribe
 
 
@@ -63,6 +65,28 @@ def test_company():
     for line in ("max_inflight = 40", "max_queued_messages = 5000", "TotalConnections = 500",
                  "v3_session_expiry_s = 1209600", "sys_interval_s = 30"):
         check(line in table, f"{line} is missing: {table}")
+
+
+@slow
+@OWN
+@memory(400)
+def test_a_bridge_keeps_as_many_large_readings_as_mosquitto_did():
+    with folder() as place:
+        site = Site(place)
+        site.write("mosquitto.conf",
+                   f"listener {site.ports[0]} 127.0.0.1\nallow_anonymous true\npersistence true\n"
+                   "max_queued_messages 525600\n"
+                   f"connection far\naddress 127.0.0.1:{site.ports[1]}\ntopic readings out 1\n")
+        code, table = site.convert()
+        check(code == 0 and "max_queued_bytes" in table and "share of disk" in table, table)
+        with Moved(site):
+            sender = client(site.ports[0])
+            until(lambda: sender.ask(publish("readings", "", 1, 1)).reason == 0, "it collects")
+            for _ in range(1000):
+                sender.send(*(publish("readings", "." * 4096, 1, 1 + i) for i in range(20)))
+                equal({sender.next().reason for _ in range(20)}, {0})
+            found = json.loads(ctl(site.path("data"), "client", "$bridge/far", "--json"))
+            equal(found["client"][0]["queued"], 20_001)
 
 
 def make_chain(site):
