@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "config/keys.h"
@@ -63,7 +64,14 @@ void Bridge::start(std::uint64_t now_ms) {
   why_down_.clear();
   failures_ = 0;
   address_ = 0;
-  enter(Phase::calling_remote, now_ms + kAnswerMs);
+  end_rest(now_ms);
+}
+
+void Bridge::end_rest(std::uint64_t now_ms) {
+  const bool tells = std::exchange(tell_next_, false) || settings_.only_collects();
+  const Phase attempt = std::exchange(interrupted_, std::nullopt).value_or(Phase::calling_remote);
+  interrupt_ms_ = now_ms + kCollectMs;
+  enter(tells ? Phase::calling_teller : attempt, now_ms + kAnswerMs);
 }
 
 void Bridge::stop() {
@@ -78,6 +86,7 @@ void Bridge::enter(Phase phase, std::uint64_t deadline_ms) {
 }
 
 bool Bridge::wants(Side side) const {
+  if (side == Side::remote && interrupted_) return true;
   switch (phase_) {
     case Phase::stopped:
     case Phase::resting:
@@ -130,6 +139,7 @@ void Bridge::tick(std::uint64_t now_ms) {
       return down(std::string(name_of(side)) + " does not answer " + oldest->text(), now_ms);
     }
     check_releasing(now_ms);
+    check_former(now_ms);
     check_backlog(now_ms);
     relay_.retained().tick(now_ms);
     relay_.copies().tick(!relay_.subscriber(Side::remote).is_done(), now_ms);
@@ -142,11 +152,13 @@ void Bridge::tick(std::uint64_t now_ms) {
     return ping(Side::remote);
   }
   if (phase_ == Phase::releasing) stale_ids_.tick(now_ms);
-  if (now_ms < deadline_ms_) return;
-  if (phase_ == Phase::resting) {
-    const bool tells = std::exchange(tell_next_, false);
-    return enter(tells ? Phase::calling_teller : Phase::calling_remote, now_ms + kAnswerMs);
+  if (now_ms < deadline_ms_) {
+    const bool attempts = phase_ == Phase::calling_remote || phase_ == Phase::greeting_remote;
+    if (!attempts || state_told_ || now_ms < interrupt_ms_) return;
+    interrupted_ = phase_;
+    return enter(Phase::calling_teller, now_ms + kAnswerMs);
   }
+  if (phase_ == Phase::resting) return end_rest(now_ms);
   const std::string why =
       std::string(
           name_of(wants(Side::local) && !reads(Side::remote) ? Side::local : Side::remote)) +
@@ -162,6 +174,15 @@ void Bridge::ping(Side side) {
 void Bridge::check_releasing(std::uint64_t now_ms) {
   if (now_ms - up_ms_ < kReleaseMs) return;
   for (const Side side : {Side::local, Side::remote}) relay_.give_up_releasing(side);
+}
+
+void Bridge::check_former(std::uint64_t now_ms) {
+  constexpr std::uint16_t kPacketId = 0x8000;  // far from those of messages and other SUBSCRIBEs
+  TopicMap& topics = relay_.topics();
+  if (!topics.has_former(Side::remote)) return;
+  if (!settings_.options.clean_start && now_ms - relay_.former_ms() < kFormerMs) return;
+  topics.forget_former(Side::remote);
+  end(Side::local).send(codec::Subscribe{kPacketId, 0, {{drained_note(topics), {}}}, {}});
 }
 
 /// Tells RetainedSync when the local node seems to have more messages queued for the bridge. The
@@ -242,6 +263,10 @@ void Bridge::connected(Side side, std::uint64_t now_ms) {
 
 void Bridge::closed(Side side, const std::string& why, std::uint64_t now_ms) {
   if (!wants(side)) return;
+  if (side == Side::remote && interrupted_) {
+    say_goodbye(Side::local);
+    phase_ = *std::exchange(interrupted_, std::nullopt);
+  }
   const std::string text = std::string(name_of(side)) + ": " + why;
   if (phase_ == Phase::greeting_remote) return greeting_failed(false, text, now_ms);
   hung_up(side, text, now_ms);
@@ -262,6 +287,7 @@ void Bridge::hung_up(Side side, const std::string& why, std::uint64_t now_ms) {
 
 /// Ends both connections, but keeps their sessions.
 void Bridge::hang_up() {
+  interrupted_.reset();
   for (const Side side : {Side::local, Side::remote}) {
     say_goodbye(side);
     relay_.pending(side).end();
@@ -333,10 +359,7 @@ bool Bridge::take(Side side, const client::Event& event, std::uint64_t now_ms) {
     if (side == Side::remote || event.kind != Kind::message) follow(stale_ids_.take(event), now_ms);
     return phase_ != Phase::up;
   } else if (phase_ == Phase::telling) {  // ignore messages: they stay queued in the session
-    if (event.frame.type() != codec::PacketType::puback) return true;
-    state_told_ = true;
-    say_goodbye(side);
-    rest(now_ms, next_pause_ms());
+    if (event.frame.type() == codec::PacketType::puback) on_told(now_ms);
   } else if (event.kind == Kind::pong) {
     relay_.pending(side).ponged(now_ms);
   } else if (event.kind == Kind::suback) {
@@ -380,7 +403,7 @@ void Bridge::on_end(Side side, const client::Event& event, std::uint64_t now_ms)
 void Bridge::collect() {
   Both<Link> links;
   links[Side::remote].retains = settings_.options.outgoing_retain;
-  Subscriber subscriber(Side::local, wanted_at(Side::local, TopicMap(settings_.topics)));
+  Subscriber subscriber(Side::local, relay_.topics());
   // With these subscriptions, the session would no longer look new.
   if (session_.is_new())
     end(Side::local).send(codec::Subscribe{2, 0, {{std::string(kReleaseNote), {}}}, {}});
@@ -392,13 +415,27 @@ void Bridge::collect() {
     end(Side::local).send(*subscriber.next(true));
 }
 
-/// Called when the other broker is unreachable, and the bridge has connected only to the local
-/// node. Subscribes there, and then publishes that the bridge is down. The PUBACK of this message
-/// also shows that the subscriptions are done.
+/// Called when the bridge has connected only to the local node. Subscribes there, unsubscribes the
+/// removed lines, and then publishes that the bridge is down. The PUBACK of this message also shows
+/// that the subscriptions are done.
 void Bridge::on_teller(std::uint64_t now_ms) {
   collect();
+  std::set<std::string> kept{std::string(kReleaseNote), drained_note(relay_.topics())};
+  for (const auto& one : relay_.topics().subscriptions(Side::local)) kept.insert(one.filter);
+  std::uint16_t packet_id = 2;
+  for (const std::string& filter : session_.filters) {
+    if (!kept.contains(filter) && !is_filter_note(filter))
+      end(Side::local).send(codec::Unsubscribe{++packet_id, {filter}, {}});
+  }
   tell_state(settings_.local_state_topic(), false, codec::QoS::at_least_once, end(Side::local));
   enter(Phase::telling, now_ms + kAnswerMs);
+}
+
+void Bridge::on_told(std::uint64_t now_ms) {
+  state_told_ = true;
+  say_goodbye(Side::local);
+  if (settings_.only_collects()) return enter(Phase::resting, UINT64_MAX);
+  rest(now_ms, interrupted_ ? 0 : next_pause_ms());
 }
 
 void Bridge::greeting_failed(bool ruled_out, const std::string& why, std::uint64_t now_ms) {
@@ -451,13 +488,15 @@ void Bridge::go_up(std::uint64_t now_ms) {
   }
   fresh_ = {};
   relay_.begin(now_ms);
+  TopicMap& topics = relay_.topics();
+  if (std::erase(session_.filters, drained_note(topics)) > 0) topics.forget_former(Side::remote);
   for (const Side side : {Side::local, Side::remote}) {
     // With `clean_start`, a new session at the other broker is expected, and does not mean that it
     // has lost its retained messages.
     const bool is_wanted = side == Side::local && settings_.options.clean_start;
     relay_.subscriber(side).found(session_.subscriptions_at(side));
     if (side == Side::remote && !lost_[side])
-      relay_.subscriber(side).found(settings_.former_filters());
+      relay_.subscriber(side).found(topics.former_filters(side));
     relay_.subscriber(side).begin(relay_.links(), !lost_[other(side)] ? Subscriber::Replay::missed
                                                   : is_wanted         ? Subscriber::Replay::own
                                                                       : Subscriber::Replay::all);
@@ -518,8 +557,8 @@ void Bridge::subscribe(Side side, std::uint64_t now_ms) {
   }
   if (subscriber.is_done()) lost_[other(side)] = false;
   // The local session's note about a filter must outlast the subscription at the other broker.
-  if (side == Side::local && relay_.subscriber(Side::remote).is_removing()) return;
-  for (const codec::Unsubscribe& packet : subscriber.take_removed()) end(side).send(packet);
+  const bool keeps_notes = side == Side::local && relay_.subscriber(Side::remote).is_removing();
+  for (const codec::Unsubscribe& one : subscriber.take_removed(keeps_notes)) end(side).send(one);
 }
 
 void Bridge::announce(std::uint64_t now_ms) {

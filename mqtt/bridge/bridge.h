@@ -46,6 +46,13 @@ class Bridge {
   static constexpr std::uint64_t kAnswerMs = 20'000;
   /// A request that has waited this long is reported as stuck.
   static constexpr std::uint64_t kStuckMs = 30'000;
+  /// After a start, the bridge waits this long for the other broker before it subscribes at the
+  /// local node without it.
+  static constexpr std::uint64_t kCollectMs = 2000;
+  /// Once the other broker has sent no message of an earlier version of `topics` for this long on
+  /// one connection, the bridge refuses those. Otherwise a removed line would let it publish here
+  /// for ever.
+  static constexpr std::uint64_t kFormerMs = 3'600'000;
 
   Bridge(Settings settings, std::uint64_t seed);
 
@@ -102,9 +109,9 @@ class Bridge {
     greeting_local,
     releasing,  // see stale_ids.h
     up,
-    // The next three phases are used if the first connection attempt fails. The bridge then
-    // connects only to the local node. It subscribes there, so that the node queues messages for
-    // it, and publishes that it is down.
+    // The next three phases are used if the first connection attempt fails or is slow, or if the
+    // bridge only collects. It then talks only to the local node. It sets its subscriptions there,
+    // so that the node queues the right messages for it, and publishes that it is down.
     calling_teller,
     greeting_teller,
     telling,
@@ -119,9 +126,11 @@ class Bridge {
   void greeting_failed(bool ruled_out, const std::string& why, std::uint64_t now_ms);
   void on_remote(std::uint64_t now_ms);
   void follow(StaleIds::Next next, std::uint64_t now_ms);
+  void end_rest(std::uint64_t now_ms);
   void go_up(std::uint64_t now_ms);
   void collect();
   void on_teller(std::uint64_t now_ms);
+  void on_told(std::uint64_t now_ms);
   void on_suback(Side side, const client::Event& suback, std::uint64_t now_ms);
   void hung_up(Side side, const std::string& why, std::uint64_t now_ms);
   /// Sends the bridge's own packets that may go now: subscriptions, state messages and pings.
@@ -131,6 +140,7 @@ class Bridge {
   void tell_up(Side side, std::uint64_t now_ms);
   void ping(Side side);
   void check_releasing(std::uint64_t now_ms);
+  void check_former(std::uint64_t now_ms);
   void check_backlog(std::uint64_t now_ms);
   void check_stuck(Side to, std::uint64_t now_ms);
   void note_refusals(std::uint64_t now_ms);
@@ -150,6 +160,9 @@ class Bridge {
   LocalSession session_;  // as the node's last CONNACK describes it
   Phase phase_ = Phase::stopped;
   std::uint64_t deadline_ms_ = 0;  // when the current phase times out
+  // The phase of a slow connection attempt, which stays open while the bridge tells its state.
+  std::optional<Phase> interrupted_;
+  std::uint64_t interrupt_ms_ = 0;  // when the present attempt counts as slow
   std::size_t address_ = 0;
   // This side has reported a new session (Session Present = 0) since the bridge was last up.
   Both<bool> fresh_;

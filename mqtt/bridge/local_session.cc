@@ -16,6 +16,12 @@ constexpr const char* kFilter = "filter";
 
 }  // namespace
 
+bool is_filter_note(std::string_view filter) { return filter.starts_with(kFilterNote); }
+
+std::string drained_note(const TopicMap& topics) {
+  return "$CONTROL/drained/" + std::to_string(topics.first_id(Side::remote));
+}
+
 codec::UserProperties LocalSession::to_properties() const {
   constexpr std::size_t kOverhead = 32;  // at least a property's name and lengths
   codec::UserProperties all;
@@ -49,7 +55,7 @@ std::vector<std::string> LocalSession::subscriptions_at(Side side) const {
   if (side == Side::local) return filters;
   std::vector<std::string> all;
   for (const std::string& note : filters) {
-    if (!note.starts_with(kFilterNote)) continue;
+    if (!is_filter_note(note)) continue;
     all.push_back(absl::StrReplaceAll(note.substr(kFilterNote.size()),
                                       {{"%25", "%"}, {"%23", "#"}, {"%2B", "+"}}));
   }

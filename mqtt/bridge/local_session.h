@@ -1,10 +1,11 @@
 // The bridge's session at the local node, as the node's CONNACK describes it.
 //
 // Pure. A bridge has no storage, and any node may run it next. So the node describes the session in
-// the user properties of the bridge's CONNACK, and the bridge keeps two facts in that session. They
-// are subscriptions under `$CONTROL/`, to which nobody can publish:
+// the user properties of the bridge's CONNACK, and the bridge keeps three facts in that session.
+// They are subscriptions under `$CONTROL/`, to which nobody can publish:
 //
 //   $CONTROL/bridge/FILTER  the other broker may have a subscription to FILTER
+//   $CONTROL/drained/ID     the other broker has no messages of versions of `topics` before ID
 //   $CONTROL/release        the session is new, and stale packet ids are not released (stale_ids.h)
 #pragma once
 
@@ -22,6 +23,8 @@ inline constexpr std::string_view kReleaseNote = "$CONTROL/release";
 
 /// A tenant's limits for topics do not apply to notes.
 inline bool is_note(std::string_view filter) { return filter.starts_with("$CONTROL/"); }
+bool is_filter_note(std::string_view filter);
+std::string drained_note(const TopicMap& topics);
 
 struct LocalSession {
   bool had_messages = false;           ///< a message has ever been queued for the bridge

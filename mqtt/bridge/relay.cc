@@ -5,7 +5,6 @@
 #include <optional>
 #include <utility>
 
-#include "mqtt/bridge/local_session.h"
 #include "mqtt/codec/encoder.h"
 #include "mqtt/codec/reasons.h"
 
@@ -54,13 +53,12 @@ std::string message_on(std::string_view topic) {
 }  // namespace
 
 Relay::Relay(const Settings& settings)
-    : topics_(settings.topics),
+    : topics_(settings.options),
       stored_(settings.retained),
       state_topic_(settings.local_state_topic()),
       watches_(PendingRequests(settings.options.set_aside_after),
                PendingRequests(settings.options.set_aside_after)),
-      subscribers_(Subscriber(Side::local, wanted_at(Side::local, topics_)),
-                   Subscriber(Side::remote, wanted_at(Side::remote, topics_))) {}
+      subscribers_(Subscriber(Side::local, topics_), Subscriber(Side::remote, topics_)) {}
 
 void Relay::forget() {
   retained_.forget();
@@ -79,6 +77,7 @@ void Relay::begin(std::uint64_t now_ms) {
     watches_[side].begin(now_ms);
   }
   copies_ = {};
+  former_ms_ = now_ms;
   if (link_to(Side::remote).fresh) retained_.forget();
   retained_.begin(watches_[Side::remote].pongs(), now_ms);
 }
@@ -108,7 +107,9 @@ Relay::Outcome Relay::publish(const Arrival& arrival, const client::Event& event
     drop(from, message, std::move(text));
     return {};
   }
-  const std::optional<TopicMap::Translation> name = topics_.translate(from, message.topic);
+  const std::optional<TopicMap::Translation> name =
+      topics_.translate(from, message.topic, clients_[from].subscription_ids());
+  if (from == Side::remote && name && name->is_former) former_ms_ = arrival.now_ms;
   if (from == Side::local && message.retain) retained_.retained_seen(arrival.now_ms);
   const bool stale = from == Side::local && message.retain && message.qos == QoS::at_most_once &&
                      retained_.is_stale(message.topic, message.payload);

@@ -92,6 +92,10 @@ class Relay {
   const PendingRequests& pending(Side side) const { return watches_[side]; }
   Subscriber& subscriber(Side side) { return subscribers_[side]; }
   const Subscriber& subscriber(Side side) const { return subscribers_[side]; }
+  TopicMap& topics() { return topics_; }
+  /// When the other broker last sent a message of an earlier version of `topics`, or else when the
+  /// connection began.
+  std::uint64_t former_ms() const { return former_ms_; }
   RetainedCopies& copies() { return copies_; }
   RetainedSync& retained() { return retained_; }
 
@@ -116,7 +120,8 @@ class Relay {
   void completed(Side from, std::uint16_t id);
   Outcome acked(Side from, const client::Event& ack);
 
-  const TopicMap topics_;
+  TopicMap topics_;
+  std::uint64_t former_ms_ = 0;
   const decltype(Settings::retained) stored_;
   const std::string state_topic_;  // the bridge's state topic at this node
   Both<PendingRequests> watches_;

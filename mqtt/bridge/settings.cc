@@ -1,7 +1,5 @@
 #include "mqtt/bridge/settings.h"
 
-#include <algorithm>
-
 #include "mqtt/topic/topic.h"
 
 namespace skald::bridge {
@@ -11,24 +9,10 @@ std::string state_topic_of(std::string_view name) {
 }
 
 Settings Settings::of(const config::BridgeOptions& options, const config::MqttOptions& mqtt) {
-  Settings made{.options = options,
-                .topics = {},
-                .max_packet_size = mqtt.max_packet_size,
-                .receive_maximum = mqtt.receive_maximum,
-                .send_maximum = mqtt.max_inflight};
-  for (const std::string& line : options.topics) {
-    if (const auto topic = config::parse_bridge_topic(line)) made.topics.push_back(*topic);
-  }
-  return made;
-}
-
-std::vector<std::string> Settings::former_filters() const {
-  std::vector<std::string> all;
-  for (const std::string& line : options.former_topics) {
-    if (const auto topic = config::parse_bridge_topic(line); topic && topic->in)
-      all.push_back(topic->remote_filter());
-  }
-  return all;
+  return {.options = options,
+          .max_packet_size = mqtt.max_packet_size,
+          .receive_maximum = mqtt.receive_maximum,
+          .send_maximum = mqtt.max_inflight};
 }
 
 std::string Settings::local_state_topic() const {

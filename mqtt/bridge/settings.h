@@ -6,9 +6,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
-#include "config/bridges.h"
 #include "config/options.h"
 #include "mqtt/retain/entry.h"
 
@@ -19,10 +17,9 @@ std::string state_topic_of(std::string_view name);
 
 struct Settings {
   config::BridgeOptions options;
-  std::vector<config::BridgeTopic> topics;  // parsed from options.topics
-  std::uint32_t max_packet_size = 0;        // the local node's Maximum Packet Size
-  std::uint16_t receive_maximum = 65535;    // the local node's Receive Maximum
-  std::uint16_t send_maximum = 65535;       // its `mqtt.max_inflight`
+  std::uint32_t max_packet_size = 0;      // the local node's Maximum Packet Size
+  std::uint16_t receive_maximum = 65535;  // the local node's Receive Maximum
+  std::uint16_t send_maximum = 65535;     // its `mqtt.max_inflight`
   /// The local node's retained message of a topic, and the seconds that it has left, if it expires.
   using Retained = std::pair<retain::Entry, std::optional<std::uint64_t>>;
   std::function<Retained(std::string_view topic)> retained = [](std::string_view) {
@@ -31,8 +28,8 @@ struct Settings {
 
   /// Requires: `options` are those of a configuration that was accepted.
   static Settings of(const config::BridgeOptions& options, const config::MqttOptions& mqtt);
-  /// The filters that removed lines have had at the other broker.
-  std::vector<std::string> former_filters() const;
+  /// True if the bridge must not connect to the other broker, so that its messages wait.
+  bool only_collects() const { return options.paused || !options.lacks.empty(); }
 
   /// The bridge's client id at its own node. No other client can have it: see auth::kOwnClientIds.
   std::string local_client_id() const { return "$bridge/" + options.name; }

@@ -4,33 +4,34 @@
 #include <functional>
 
 #include "mqtt/auth/filters.h"
+#include "mqtt/bridge/local_session.h"
 #include "mqtt/topic/topic.h"
 
 namespace skald::bridge {
 
 using codec::RetainHandling;
 
-Subscriber::Subscriber(Side side, std::vector<TopicMap::Wanted> wanted) : side_(side) {
+Subscriber::Subscriber(Side side, const TopicMap& topics) : side_(side) {
+  std::vector<TopicMap::Wanted> wanted = wanted_at(side, topics);
   std::ranges::stable_sort(wanted, std::greater{}, &TopicMap::Wanted::qos);
-  for (TopicMap::Wanted& one : wanted) filters_.push_back({std::move(one)});
+  // The identifiers change with the configuration. Otherwise a message queued under the old one
+  // could carry an identifier that now means another filter, and be dropped as a duplicate.
+  for (TopicMap::Wanted& one : wanted) {
+    const auto index = static_cast<std::uint32_t>(filters_.size() % TopicMap::kIdsPerVersion);
+    filters_.push_back({.wanted = std::move(one), .id = topics.first_id(side) + index});
+  }
   // Overlapping filters matter only at the other broker, which may send one copy of a message per
   // matching filter. The local node sends only one.
   if (side == Side::remote) find_overlaps();
 }
 
 void Subscriber::find_overlaps() {
-  // Derive the subscription identifiers from a hash of all filters, so that they change with the
-  // configuration. Otherwise a message queued under the old configuration could carry an identifier
-  // that now means another filter, and be dropped as a duplicate.
-  std::string all;
-  for (const Filter& one : filters_) all.append(one.wanted.filter).push_back('\0');
-  const std::size_t first_id = 1 + std::hash<std::string>{}(all) % (codec::kMaxVarint / 2);
   for (std::size_t i = 0; i < filters_.size(); ++i) {
     Filter& one = filters_[i];
     for (std::size_t k = 0; k < filters_.size(); ++k) {
       TopicMap::Wanted& wide = filters_[k].wanted;
       if (k == i || !auth::overlaps(wide.filter, one.wanted.filter)) continue;
-      one.id = static_cast<std::uint32_t>(first_id + i);
+      one.overlaps = true;
       if (wide.qos < one.wanted.qos || !auth::covers(wide.filter, one.wanted.filter)) continue;
       one.covered_by.push_back(k);
       wide.two_way |= one.wanted.two_way;
@@ -168,10 +169,11 @@ bool Subscriber::is_removing() const {
   });
 }
 
-std::vector<codec::Unsubscribe> Subscriber::take_removed() {
+std::vector<codec::Unsubscribe> Subscriber::take_removed(bool keeps_notes) {
   std::vector<codec::Unsubscribe> packets;
   for (auto& [filter, removed] : removed_) {
     if (removed.packet_id != 0 || removed.tries_left == 0 || !is_done()) continue;
+    if (keeps_notes && is_filter_note(filter)) continue;
     removed.packet_id = --packet_id_;
     --removed.tries_left;
     packets.push_back({removed.packet_id, {filter}, {}});
@@ -197,7 +199,7 @@ bool Subscriber::is_copy(std::string_view topic,
   if (subscription_ids.empty()) return false;
   bool first_is_missing = false;
   for (const Filter& one : filters_) {
-    if (one.id == 0) continue;
+    if (!one.overlaps) continue;
     if (std::ranges::count(subscription_ids, one.id) > 0) return first_is_missing;
     first_is_missing |= one.state == State::granted && topic::matches(one.wanted.filter, topic);
   }

@@ -6,8 +6,8 @@
 //
 // A broker may send one copy of a message for each matching filter [MQTT-3.3.4]. To avoid
 // duplicates, the bridge skips a filter if a wider filter with at least the same QoS covers it.
-// Filters that still overlap get subscription identifiers, and only the copy for the first matching
-// filter is forwarded.
+// Of filters that still overlap, only the copy for the first matching one is forwarded. The
+// subscription identifier tells which that is.
 #pragma once
 
 #include <cstddef>
@@ -28,7 +28,7 @@ namespace skald::bridge {
 
 class Subscriber {
  public:
-  Subscriber(Side side, std::vector<TopicMap::Wanted> wanted);
+  Subscriber(Side side, const TopicMap& topics);
 
   /// Forgets which subscriptions the session has, because they may have changed unseen.
   void forget();
@@ -65,8 +65,8 @@ class Subscriber {
   bool is_removing() const;
   /// Returns UNSUBSCRIBE packets for the filters that were removed, once per connection.
   /// They are held back until all SUBSCRIBEs are acknowledged, so that no message is missed when a
-  /// new filter replaces an old one.
-  std::vector<codec::Unsubscribe> take_removed();
+  /// new filter replaces an old one. With `keeps_notes`, those of filter notes are held back, too.
+  std::vector<codec::Unsubscribe> take_removed(bool keeps_notes);
   /// Handles an UNSUBACK, and forgets the removed filter that it confirms.
   void unsubscribed(std::uint16_t packet_id);
 
@@ -85,7 +85,8 @@ class Subscriber {
   struct Filter {
     TopicMap::Wanted wanted;
     std::vector<std::size_t> covered_by{};
-    std::uint32_t id = 0;          // subscription identifier; 0 if this filter overlaps no other
+    std::uint32_t id = 0;          // subscription identifier
+    bool overlaps = false;         // with another filter
     State state = State::unknown;  // tells whether the broker's session has this subscription
     bool planned = false;          // the current connection has planned its SUBSCRIBE
     bool refused = false;          // the broker refused it on the current connection

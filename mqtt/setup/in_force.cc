@@ -1,5 +1,6 @@
 #include "mqtt/setup/in_force.h"
 
+#include "mqtt/bridge/former_topics.h"
 #include "mqtt/setup/secrets.h"
 
 namespace skald::setup {
@@ -46,7 +47,10 @@ config::Options in_force(const File& file, const records::Table& table, const Au
       options.sinks.back().is_of_file = has_own_address(id, one, own);
     } else if (id.kind == Kind::bridge) {
       options.bridges.back().lacks = lacks;
-      options.bridges.back().former_topics = origin_in(table, id).former_topics;
+      // The file's edit may not be stored yet.
+      options.bridges.back().former_topics = bridge::with_change(
+          origin_in(table, id).former_topics, find(table, id).value_or(Definition{})["topics"],
+          options.bridges.back().topics);
     } else if (id.kind == Kind::backup) {
       options.backup.directory = file.options.backup.directory;
       options.backup.command = file.options.backup.command;
@@ -79,7 +83,7 @@ NodeId Runners::runner_of(const Id& id, NodeId leader) const {
   const auto found = entries.find(leader);
   const bool lacks =
       found != entries.end() && found->second.find(entry_for(id)) != std::string::npos;
-  return lacks ? first_able(id) : leader;
+  return lacks && first_able(id) ? first_able(id) : leader;
 }
 
 NodeId Runners::first_able(const Id& id) const {

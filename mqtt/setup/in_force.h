@@ -17,7 +17,7 @@ struct Runners {
   static constexpr std::string_view kGossipKey = "lacks";
   static std::string entry_of(const config::Options& options);
 
-  /// `leader` unless it lacks a secret; else another node, or 0 if all lack it.
+  /// `leader`, unless it lacks a secret that another node has. A bridge collects even without it.
   NodeId runner_of(const Id& id, NodeId leader) const;
   NodeId first_able(const Id& id) const;
 

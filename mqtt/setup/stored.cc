@@ -6,8 +6,8 @@
 
 #include "config/base/fields.h"
 #include "config/base/text.h"
-#include "config/limits.h"
 #include "mqtt/auth/stored_user.h"
+#include "mqtt/bridge/former_topics.h"
 #include "mqtt/setup/file.h"
 
 namespace skald::setup {
@@ -48,13 +48,6 @@ State decoded(Kind kind, std::string_view value) {
   }
   const auto pairs = kDefinitionFormat.decode<Pairs>(value);
   return pairs ? State({pairs->begin(), pairs->end()}) : std::nullopt;
-}
-
-void keep_former_topics(Definition before, Definition after, std::vector<std::string>& former) {
-  former.insert(former.begin(), before["topics"].begin(), before["topics"].end());
-  std::erase_if(former,
-                [&](const auto& line) { return std::ranges::count(after["topics"], line); });
-  former.resize(std::min(former.size(), config::kMaxBridgeTopics));
 }
 
 }  // namespace
@@ -131,8 +124,9 @@ void store(const records::Table& table, const Id& id, const State& state, Origin
   };
   if (const State before = find(table, id); !id.holds_messages() && state != before) {
     replace(key_of(id), state ? encoded(id.kind, *state) : "");
-    keep_former_topics(before.value_or(Definition{}), state.value_or(Definition{}),
-                       origin.former_topics);
+    origin.former_topics =
+        bridge::with_change(origin.former_topics, before.value_or(Definition{})["topics"],
+                            state.value_or(Definition{})["topics"]);
   }
   replace(records::key_of(records::Kind::origin, id.path()), encoded(origin));
 }

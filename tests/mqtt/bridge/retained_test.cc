@@ -3,6 +3,7 @@
 #include <boost/test/unit_test.hpp>
 #include <string>
 
+#include "config/bridges.h"
 #include "tests/mqtt/bridge/world.h"
 
 namespace skald::bridge::retained_test {
@@ -57,7 +58,7 @@ void for_all_lines(int most, Test test) {
 /// queue.
 bool is_missed(World& world, Side from, QoS qos) {
   return from == Side::remote && qos == QoS::at_most_once &&
-         world.bridge().settings().topics.front().qos > 0;
+         config::parse_bridge_topic(world.bridge().settings().options.topics.front())->qos > 0;
 }
 
 BOOST_AUTO_TEST_SUITE(retained)

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <boost/test/unit_test.hpp>
 
+#include "mqtt/bridge/former_topics.h"
+
 namespace skald::bridge {
 
 namespace {
@@ -37,6 +39,8 @@ void World::restart_bridge() {
 
 void World::reload(Settings settings) {
   for (const Side side : {Side::local, Side::remote}) cut(side);
+  settings.options.former_topics = with_change(settings_.options.former_topics,
+                                               settings_.options.topics, settings.options.topics);
   settings_ = std::move(settings);
   bridge_ = std::make_unique<Bridge>(settings_, random_.next());
   bridge_->start(now_ms);
