@@ -7,7 +7,7 @@ admin_units = {
   'store_queries': [warm_unit, files('store/queue_queries.cc', 'store/retained_lists.cc',
     'store/store_backup.cc', 'store/store_commands.cc', 'store/store_queries.cc',
     'store/stream_queries.cc')],
-  'admin': [cold_unit, files(
+  'admin': [cold_unit, files('bridge_changes.cc',
     'audit_log.cc', 'calls.cc', 'declared_lists.cc', 'dispatcher.cc', 'known_tenants.cc',
     'node_readings.cc', 'own_operations.cc', 'own_parts.cc', 'room_answers.cc',
     'set_up_commands.cc', 'statistics.cc', 'stats.cc', 'status_rounds.cc', 'tenant_limits.cc',
@@ -16,7 +16,7 @@ admin_units = {
     'trial/trial_part.cc')],
 }
 admin_dependencies = [operations, client, setup, tenant, lifecycle, dispatch, session, trace,
-  dependency('absl_strings')]
+  bridge, dependency('absl_strings')]
 admin_libs = []
 foreach name, unit : admin_units
   admin_libs += static_library('skald_' + name, unit[1], override_options: unit[0],

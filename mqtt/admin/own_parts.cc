@@ -10,6 +10,7 @@
 #include "mqtt/admin/room_answers.h"
 #include "mqtt/admin/tenant_limits.h"
 #include "mqtt/auth/authorizer.h"
+#include "mqtt/bridge/bridge_list.h"
 
 namespace skald::admin {
 
@@ -18,7 +19,9 @@ namespace {
 /// Describes, for the operator, whether a message on the question's topic would reach the
 /// persistent session of `route`. Applies the same permission checks as real delivery.
 const char* way_into_queue(auth::Authorizer& authorizer, const dist::InboxRoute& route,
-                           const ShowRoute& question) {
+                           const ShowRoute& question, std::string_view bridges) {
+  if (bridge::is_removed(bridges, question.tenant, route.key()))
+    return "not at all: the bridge was removed";
   auth::Decision right = auth::Decision::allowed;
   if (!authorizer.knows_absent_clients() || authorizer.directory()->restricts()) {
     right = authorizer.decide(auth::stored_identity(question.tenant, route.tail()),
@@ -49,6 +52,7 @@ Answer part(const Node& node, const ShowRoute& question) {
   const std::uint64_t most = rows_of(question.limit);
   auth::Authorizer authorizer;
   authorizer.set_directory(node.users());
+  const std::string bridges = bridge::list_of(*node.rules()->options);
   const auto has_room = [&] {
     found.more |= found.receivers.size() == most;
     return !found.more;
@@ -59,7 +63,7 @@ Answer part(const Node& node, const ShowRoute& question) {
       found.receivers.push_back({std::string(one->key()),
                                  filter,
                                  {},
-                                 way_into_queue(authorizer, *one, question),
+                                 way_into_queue(authorizer, *one, question, bridges),
                                  {},
                                  static_cast<std::uint64_t>(one->value.qos),
                                  one->value.no_local});

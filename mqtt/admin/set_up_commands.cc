@@ -4,6 +4,7 @@
 
 #include "config/load.h"
 #include "config/sinks.h"
+#include "mqtt/admin/bridge_changes.h"
 #include "mqtt/admin/declared_lists.h"
 #include "mqtt/admin/known_tenants.h"
 #include "mqtt/admin/operations/catalog.h"
@@ -206,6 +207,7 @@ class SetUpRun {
     if (step.id.kind == setup::Kind::sink)
       return setup::loss_of(step, declared_.held[queues_of(step).rbegin()->first]);
     if (step.id.kind == setup::Kind::tenant) return loss_in_tenant(step);
+    if (step.id.kind == setup::Kind::bridge) return loss_in_bridge(step, calls_);
     if (step.id.kind != setup::Kind::role || !step.after) return std::string();
     const std::string rules = absl::StrJoin(step.after->at("rules"), "\n");
     for (const std::string& warning : auth::rule_warnings(rules))
@@ -303,7 +305,11 @@ class SetUpRun {
     const auto lacks = setup::lacking_in(*options);
     if (lacks.contains(step.id)) note("this node cannot run it: " + lacks.at(step.id));
     if (step.id.kind == setup::Kind::bridge) {
-      if (step.after && !step.after->contains("paused") && !is_up(step.id.name))
+      if (!step.after) return;
+      // The empty commit returns when all other nodes have the routes, too.
+      if (!await_bridge([&] { return is_collecting(step, node_); }) || !calls_.commit({}))
+        return note("it does not collect by its topics yet; `bridges` tells why");
+      if (!step.after->contains("paused") && !await_bridge([&] { return is_up(step.id.name); }))
         note("it is not connected yet; `bridges` tells why");
       return;
     }
@@ -325,15 +331,16 @@ class SetUpRun {
   }
 
   bool is_up(const std::string& bridge) {
-    const auto has_connected = [&] {
-      const auto all = expect<Bridges>(calls_.ask(ListBridges{}));
-      return all && std::ranges::any_of(all->bridges, [&](const BridgeInfo& one) {
-               return one.name == bridge && one.up;
-             });
-    };
-    // All bridges connect at once, so one wait in vain is enough.
-    if (!awaits_bridges_) return has_connected();
-    awaits_bridges_ = await(has_connected);
+    const auto all = expect<Bridges>(calls_.ask(ListBridges{}));
+    return all && std::ranges::any_of(all->bridges, [&](const BridgeInfo& one) {
+             return one.name == bridge && one.up;
+           });
+  }
+
+  /// All bridges start at once, so one wait in vain is enough.
+  bool await_bridge(const std::function<bool()>& is_done) {
+    if (!awaits_bridges_) return is_done();
+    awaits_bridges_ = await(is_done);
     return awaits_bridges_;
   }
 

@@ -8,6 +8,7 @@
 #include "config/base/random.h"
 #include "config/filters.h"
 #include "config/problems/kinds.h"
+#include "mqtt/bridge/bridge_list.h"
 #include "mqtt/queue/names.h"
 #include "mqtt/sink/sink_list.h"
 #include "mqtt/topic/topic.h"
@@ -259,6 +260,7 @@ void Dispatch::find_receivers(MatchEntry& entry, std::string_view tenant, std::s
   found_.clear();
   entry.other_loops = 0;
   const auto judge = [&](std::string_view client_id, std::string_view user) {
+    if (sinks_ && bridge::is_removed(*sinks_, tenant, client_id)) return false;
     return inbox_rights_ == nullptr || inbox_rights_->may_receive(tenant, user, client_id, topic);
   };
   tries_.routes.match(tenant, topic, entry.routes, judge, options_.fleet_above);

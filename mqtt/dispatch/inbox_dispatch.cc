@@ -1,6 +1,7 @@
 // The part of the dispatch core that handles persistent sessions.
 #include <algorithm>
 
+#include "mqtt/bridge/bridge_list.h"
 #include "mqtt/dispatch/dispatch.h"
 
 namespace skald::dispatch {
@@ -18,6 +19,7 @@ void Dispatch::deliver_slice(const mqtt::PublicationRef& publication,
                              std::vector<const dist::InboxRoute*> routes) {
   mqtt::PublicationView view = mqtt::PublicationView::of(publication);
   std::erase_if(routes, [&](const dist::InboxRoute* one) {
+    if (sinks_ && bridge::is_removed(*sinks_, view.tenant, one->key())) return true;
     return inbox_rights_ != nullptr &&
            !inbox_rights_->may_receive(view.tenant, one->tail(), one->key(), view.topic);
   });

@@ -5,6 +5,7 @@
 #include "config/keys.h"
 #include "config/queues.h"
 #include "config/sinks.h"
+#include "mqtt/bridge/bridge_list.h"
 #include "mqtt/cleanup_guards.h"
 #include "mqtt/queue/names.h"
 #include "mqtt/records/state.h"
@@ -180,7 +181,7 @@ void DeclaredQueues::replace(const QueueOptions& wanted, std::uint64_t version, 
 
 void DeclaredQueues::set(const config::Options& options) {
   in_force_ = config::all_queues(options);
-  sinks_ = sink::list_of(options);
+  sinks_ = sink::list_of(options) + bridge::list_of(options);
   follow_sinks();
 }
 
@@ -190,6 +191,8 @@ void DeclaredQueues::follow_sinks() {
     stored_sinks_.clear();
     for (const auto& [id, one] : setup::all_of(table, setup::Kind::sink))
       stored_sinks_ += sink::list_of(config::options_with(id, one));
+    for (const auto& [id, one] : setup::all_of(table, setup::Kind::bridge))
+      stored_sinks_ += bridge::list_of(config::options_with(id, one));
   }
   if (SKALD_GUARD(cleanup::Guard::kRemovedSinkUnfed))
     loop_.dispatch.set_sinks(sinks_ + stored_sinks_);

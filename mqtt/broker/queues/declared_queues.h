@@ -54,8 +54,8 @@ class DeclaredQueues {
   QueueCalls& calls_;
   Declarations declarations_{loop_, "queue"};
   std::vector<config::QueueOptions> in_force_;  // the queues of the options
-  std::string sinks_;                           // the sink::list_of() the options
-  std::string stored_sinks_;                    // that of the records
+  std::string sinks_;                           // the sinks and bridges of the options
+  std::string stored_sinks_;                    // those of the records
   std::uint64_t revision_ = 0;                  // of those records
 };
 
