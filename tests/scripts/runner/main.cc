@@ -76,7 +76,9 @@ void check_indentation(const Lines& old_output, const Lines& output) {
     const std::string word = line.substr(0, line.find(' '));
     const bool is_command = Client::knows(word) || Nodes::knows(word) || word == "connect" ||
                             word == "ctl" || word == "advance" || word == "#";
-    if (is_command && std::ranges::count(output, line) == 0)
+    // Output may begin with such a word, too, as `add queue jobs` does.
+    const auto is_alike = [&word](const std::string& one) { return one.starts_with(word); };
+    if (is_command && std::ranges::none_of(output, is_alike))
       throw ScriptError("`" + line + "` is indented, as only output is");
   }
 }
