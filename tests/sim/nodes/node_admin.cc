@@ -98,10 +98,12 @@ class MqttNode::Admin::SetUpThread final : public admin::BlockingCalls {
 // -- requests
 
 void MqttNode::ask(admin::Question question, const admin::Origin& origin, admin::Reply reply) {
-  // As on the socket, both pass the codec.
+  // As on the socket, both pass the codec. The API passes its question on as it has confined it.
   admin_->tell([question, origin, reply](admin::Dispatcher& to) {
-    to.ask(admin::decode_question(admin::encode(question)), origin,
-           [question, reply](admin::Answer answer) {
+    const bool is_http = origin.way == admin::Origin::http;
+    to.ask(is_http ? Result<admin::Question>(question)
+                   : admin::decode_question(admin::encode(question)),
+           origin, [question, reply](admin::Answer answer) {
              reply(*admin::decode_answer(admin::encode(std::move(answer)), question));
            });
   });

@@ -38,6 +38,10 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
   node::State state() const { return state_.with_bad_disk(sheds_clients_); }
   std::int64_t margin() const { return cluster_ ? cluster_->margin() : 0; }
   const std::set<NodeId>& connected() const { return connected_; }
+  bool lists_member(NodeId other) const {
+    return !cluster_ ||
+           std::ranges::count(cluster_->peers().members(), other, &landscape::KnownNode::node) > 0;
+  }
 
  private:
   struct Balancer {

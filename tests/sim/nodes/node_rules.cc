@@ -4,6 +4,7 @@
 #include "kv/timing.h"
 #include "mqtt/broker/loop/login_options.h"
 #include "tests/sim/nodes/mqtt_node_parts.h"
+#include "tests/sim/nodes/node_control.h"
 
 namespace skald::sim {
 
@@ -13,7 +14,8 @@ std::set<NodeId> MqttNode::members() const {
   std::set<NodeId> all;
   if (!read_files || alone()) return all;
   for (const MqttNode* one : cluster_.in_use()) {
-    if (!one->is_edge()) all.insert(one->id_);
+    const bool is_removed = !one->is_up() && control_ && !control_->lists_member(one->id_);
+    if (!one->is_edge() && (one == this || !is_removed)) all.insert(one->id_);
   }
   return all;
 }
