@@ -231,8 +231,8 @@ class SetUpRun {
       if (!all) return all.error();
       if (all->more) continue;
       if (!deletes && all->sessions == 0) return std::string();
-      return closes + "erases up to " + std::to_string(all->sessions) + " sessions and " +
-             std::to_string(all->messages + all->retained) + " messages";
+      return closes + "erases up to " + count_text(all->sessions, "session") + " and " +
+             count_text(all->messages + all->retained, "message");
     }
     return closes + "can erase sessions and messages, which were not counted";
   }

@@ -135,7 +135,7 @@ Result<Merged> merge(const Id& id, const State& table, const State& present, Ori
   last.digests = digests_of(table);
   last.defaults = table && author.level >= 4 ? defaults : std::optional<Keys>();
   origin.files.push_back(std::move(last));
-  return Merged{std::move(next), std::move(origin)};
+  return Merged{std::move(next), std::move(origin), !remembers || !edited.empty()};
 }
 
 std::string conflict_of(const Id& id, const Definition& table, const State& present,

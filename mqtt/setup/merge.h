@@ -20,6 +20,7 @@ struct Author {
 struct Merged {
   State state;
   Origin origin;
+  bool has_edit = false;  ///< false if the merge only records which keys have their defaults
 };
 
 /// True if the table is as the node last had it, so that there is nothing to merge. Here and

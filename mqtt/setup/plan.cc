@@ -239,7 +239,8 @@ std::optional<std::uint64_t> offline_s_ended_by(const Step& step) {
 
 std::string loss_of(const Step& step, const Held& held) {
   if (held.messages == 0) return {};
-  const std::string count = std::to_string(held.messages) + " messages";
+  const std::string count =
+      std::to_string(held.messages) + (held.messages == 1 ? " message" : " messages");
   if (!step.after) return step.id.kind == Kind::sink ? "" : "erases " + count;
   const auto limits_of = [&step](const Definition& definition) {
     const config::Options alone = config::options_with(step.id, definition);

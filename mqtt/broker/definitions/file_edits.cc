@@ -146,7 +146,7 @@ void FileEdits::merge(const setup::Id& id, const setup::State& said, Pass& pass)
     await(id, pass);
     return states_.write(id, config::options_with(id, *merged->state));
   }
-  if (said && merged->origin.revision == origin.revision) skipped_.insert(id);
+  if (said && merged->has_edit && merged->origin.revision == origin.revision) skipped_.insert(id);
   if (said && origin.revision == 0) skipped_.insert(id);
   if (!said && merged->state) {
     loop_.ready.notices.push_back(
