@@ -45,9 +45,9 @@ class OwnOperations {
   /// Both require a question of their Handler::Way that has passed prepare().
   void run(Question question, const Requester& by);
   void use_records(Question question, const Requester& by);
-  /// A planning that ends with `execute` if the command's consent covers its plan, and else with the
-  /// answer. `execute` must call its argument instead of `by.reply`, so that the journal gets the
-  /// effects.
+  /// A planning that ends with `execute` if the command's consent covers its plan, and else with
+  /// the answer. `execute` must call its argument instead of `by.reply`, so that the journal gets
+  /// the effects.
   Planning planning(const Question& command, const Requester& by,
                     std::function<void(Reply)> execute);
   void tick();

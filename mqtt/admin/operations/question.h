@@ -61,7 +61,7 @@ concept Operation = requires {
   T::kInfo;
 };
 
-/// The parameters that every command has beside its own. They say what to do with its plan (plan.h).
+/// The parameters that every command has beside its own: what to do with its plan (plan.h).
 struct Consent {
   bool dry_run = false;  ///< only answer the plan
   bool yes = false;      ///< carry it out in spite of its losses

@@ -12,7 +12,8 @@ using Session = std::function<void(const ClientDetail& found, Difference& effect
 void plan_for_session(const ClientName& name, Difference effect, const Planning& planning,
                       Session describe) {
   if (!planning.is_dry_run()) return planning.has(std::move(effect));
-  planning.look_up(ShowClient{name, {}, kRowsMax}, [=](const ClientDetail& found) mutable {
+  planning.look_up(ShowClient{name, {}, kRowsMax}, [effect, planning,
+                                                    describe](const ClientDetail& found) mutable {
     const bool needs_connection = planning.command.is<Disconnect>();
     if (found.client.empty() || (needs_connection && !found.client.front().connected)) {
       return planning.done(Error{needs_connection ? Disconnect::kInfo.unanswered
@@ -41,7 +42,7 @@ void add_closed(ListClients whose, Differences plan, const Planning& planning) {
   if (!planning.is_dry_run()) return planning.done(std::move(plan));
   whose.limit = kRowsMax;
   whose.state = "connected";
-  planning.look_up(whose, [=](const Clients& found) mutable {
+  planning.look_up(whose, [whose, plan, planning](const Clients& found) mutable {
     const auto count = std::ranges::count_if(found.clients, [&whose](const ClientInfo& one) {
       return (whose.user.empty() || one.user == whose.user) &&
              (whose.prefix.empty() || one.name.id == whose.prefix);

@@ -57,7 +57,7 @@ void plan(const SendToMany& command, const Planning& planning) {
   if (command.prefix.empty() || !planning.is_dry_run())
     return plan_in(command.tenant, {{std::move(effect)}}, planning);
   const ListReceipts lacking = command.next_clients();
-  planning.look_up(lacking, [=](const ReceiptSum& sum) {
+  planning.look_up(lacking, [effect, planning](const ReceiptSum& sum) {
     const std::string count = count_text(sum.clients.size(), "client");
     planning.done(
         Differences{{effect}, {(sum.more ? "more than " : "") + count + " would get it"}});

@@ -19,8 +19,8 @@ Difference of_own_node(const char* action, const Planning& planning) {
 void plan_in_cluster(const Planning& planning,
                      std::function<std::optional<Difference>(const ClusterStatus&)> effect) {
   if (!planning.node.has_cluster()) return planning.done(Error{kNoCluster});
-  planning.check_by({Executor::cluster}, [=](const Done& outcome) {
-    planning.with_status([=](const ClusterStatus& status) {
+  planning.check_by({Executor::cluster}, [planning, effect](const Done& outcome) {
+    planning.with_status([planning, effect, outcome](const ClusterStatus& status) {
       Differences plan{{}, {"afterwards " + outcome.text}};
       if (std::optional<Difference> one = effect(status)) plan.differences = {std::move(*one)};
       planning.done(std::move(plan));
@@ -31,7 +31,7 @@ void plan_in_cluster(const Planning& planning,
 /// Only a dry run refuses an unknown range, because the store has more exact words for that.
 void plan_for_range(const std::string& store, RangeId id, const Planning& planning,
                     std::function<void(const RangeInfo&, const ClusterStatus&, Difference&)> fill) {
-  planning.with_status([=](const ClusterStatus& status) {
+  planning.with_status([store, id, planning, fill](const ClusterStatus& status) {
     const auto found = std::ranges::find_if(
         status.ranges, [&](const RangeInfo& one) { return one.store == store && one.id == id; });
     if (found == status.ranges.end() && planning.is_dry_run())

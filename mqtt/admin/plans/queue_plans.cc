@@ -13,7 +13,7 @@ constexpr const char* kUncounted = "erases its messages, which were not counted"
 /// Lets the first loop check the command, and then looks up the present definition.
 void with_definition(const setup::Id& id, const Planning& planning,
                      std::function<void(setup::State)> then) {
-  planning.check_by(kLoop, [=](const Done&) {
+  planning.check_by(kLoop, [id, planning, then](const Done&) {
     planning.ask<DefinitionList>(kLoop, DescribeDeclared{id}, [then](const DefinitionList& list) {
       setup::State found;
       for (const DefinitionInfo& one : list.definitions) {
@@ -47,7 +47,7 @@ Error lacking(const char* kind, const std::string& name) {
 /// queue `exists`, or a node has not answered.
 void with_queue(const PeekQueue& peek, bool exists, const Planning& planning,
                 std::function<void(const QueueDetail&)> then) {
-  planning.look_up(peek, [=](const QueueDetail& found) {
+  planning.look_up(peek, [peek, exists, planning, then](const QueueDetail& found) {
     if (found.queue.empty() && found.scope.silent.empty() && !exists && planning.is_dry_run())
       return planning.done(lacking("queue", peek.name));
     then(found);
@@ -60,7 +60,7 @@ bool is_declared(const std::string& tenant, const std::string& name, const Node&
 
 void with_checked_queue(const PeekQueue& peek, const Planning& planning,
                         std::function<void(const QueueDetail&)> then) {
-  planning.check_by(kLoop, [=](const Done&) {
+  planning.check_by(kLoop, [peek, planning, then](const Done&) {
     with_queue(peek, is_declared(peek.tenant, peek.name, planning.node), planning, then);
   });
 }
@@ -71,16 +71,18 @@ std::string erasing(std::uint64_t count) {
 
 void plan_erasing_stream(const OneStream& command, bool deletes, const Planning& planning) {
   const setup::Id id{setup::Kind::stream, command.tenant, command.name};
-  with_definition(id, planning, [=](const setup::State& present) {
+  with_definition(id, planning, [id, deletes, planning](const setup::State& present) {
     if (!present) return planning.done(lacking("stream", id.name));
     Difference effect =
         deletes ? effect_of({id, present, {}}) : Difference{"stream", id.tenant, id.name, "purge"};
-    planning.look_up(ListStreams{id.tenant, id.name, {}, {}, 1}, [=](const Streams& all) mutable {
-      const bool is_listed = !all.streams.empty() && all.streams.front().name == id.name &&
-                             all.streams.front().parts.size() == all.streams.front().partitions;
-      effect.loss = is_listed ? erasing(all.streams.front().messages) : kUncounted;
-      planning.has(std::move(effect));
-    });
+    planning.look_up(ListStreams{id.tenant, id.name, {}, {}, 1},
+                     [id, effect, planning](const Streams& all) mutable {
+                       const bool is_listed =
+                           !all.streams.empty() && all.streams.front().name == id.name &&
+                           all.streams.front().parts.size() == all.streams.front().partitions;
+                       effect.loss = is_listed ? erasing(all.streams.front().messages) : kUncounted;
+                       planning.has(std::move(effect));
+                     });
   });
 }
 
@@ -88,7 +90,7 @@ void plan_erasing_stream(const OneStream& command, bool deletes, const Planning&
 
 void plan(const DeclareQueue& command, const Planning& planning) {
   const setup::Id id{setup::Kind::queue, command.tenant, command.name};
-  with_definition(id, planning, [=](const setup::State& present) {
+  with_definition(id, planning, [id, command, planning](const setup::State& present) {
     config::Options alone;
     alone.queues.push_back(options_of(command));
     if (present && command.filter.empty())
@@ -101,25 +103,28 @@ void plan(const UndeclareQueue& command, const Planning& planning) {
   const std::string name =
       command.name.substr(command.name.starts_with(topic::kQueue) ? topic::kQueue.size() : 0);
   const setup::Id id{setup::Kind::queue, command.tenant, name};
-  with_definition(id, planning, [=](const setup::State& present) {
+  with_definition(id, planning, [id, command, planning](const setup::State& present) {
     if (!present) return planning.done(lacking("queue", command.name));
-    with_queue({id.tenant, name, 1, UINT64_MAX}, true, planning, [=](const QueueDetail& found) {
-      Differences plan{{effect_of({id, present, {}})}};
-      if (found.queue.empty()) {
-        plan.differences.back().loss = kUncounted;
-      } else if (found.consumers.empty()) {
-        plan.differences.back().loss = erasing(found.queue[0].waiting + found.queue[0].claimed);
-      } else {
-        plan.notes.emplace_back("its members keep its messages, as a shared group");
-      }
-      planning.done(std::move(plan));
-    });
+    with_queue({id.tenant, id.name, 1, UINT64_MAX}, true, planning,
+               [id, present, planning](const QueueDetail& found) {
+                 Differences plan{{effect_of({id, present, {}})}};
+                 if (found.queue.empty()) {
+                   plan.differences.back().loss = kUncounted;
+                 } else if (found.consumers.empty()) {
+                   plan.differences.back().loss =
+                       erasing(found.queue[0].waiting + found.queue[0].claimed);
+                 } else {
+                   plan.notes.emplace_back("its members keep its messages, as a shared group");
+                 }
+                 planning.done(std::move(plan));
+               });
   });
 }
 
 void plan(const PurgeQueue& command, const Planning& planning) {
   with_checked_queue(
-      {command.tenant, command.name, 1, UINT64_MAX}, planning, [=](const QueueDetail& found) {
+      {command.tenant, command.name, 1, UINT64_MAX}, planning,
+      [command, planning](const QueueDetail& found) {
         planning.has({"queue",
                       command.tenant,
                       command.name,
@@ -133,7 +138,7 @@ void plan(const Requeue& command, const Planning& planning) {
   const Difference effect{"queue", command.tenant, command.name, "requeue"};
   if (!planning.is_dry_run()) return planning.has(effect);
   with_checked_queue({command.tenant, command.name, 1, UINT64_MAX}, planning,
-                     [=](const QueueDetail& found) {
+                     [effect, planning](const QueueDetail& found) {
                        Differences plan{{effect}};
                        for (const QueueInfo& one : found.queue) {
                          plan.notes.push_back("the dead letters among its " +
@@ -149,7 +154,8 @@ void plan(const OneMessage& command, const Planning& planning) {
                               (" message " + std::to_string(command.number)) + " of"};
   if (!planning.is_dry_run()) return planning.has(effect);
   with_checked_queue(
-      {command.tenant, command.name, 1, command.number}, planning, [=](const QueueDetail& found) {
+      {command.tenant, command.name, 1, command.number}, planning,
+      [command, effect, planning](const QueueDetail& found) {
         const auto has_it = [&command](const std::vector<QueuedMessage>& rows) {
           return !rows.empty() && rows.front().seq == command.number;
         };
@@ -165,7 +171,7 @@ void plan(const OneMessage& command, const Planning& planning) {
 
 void plan(const AddStream& command, const Planning& planning) {
   const setup::Id id{setup::Kind::stream, command.tenant, command.name};
-  with_definition(id, planning, [=](const setup::State& present) {
+  with_definition(id, planning, [id, command, planning](const setup::State& present) {
     config::Options alone;
     alone.streams.push_back(command.options());
     const setup::Definition wanted = setup::completed(id, definition_in(std::move(alone)), present);
@@ -177,7 +183,7 @@ void plan(const AddStream& command, const Planning& planning) {
 
 void plan(const SetStream& command, const Planning& planning) {
   const setup::Id id{setup::Kind::stream, command.tenant, command.name};
-  with_definition(id, planning, [=](const setup::State& present) {
+  with_definition(id, planning, [id, command, planning](const setup::State& present) {
     if (!present) return planning.done(lacking("stream", id.name));
     config::Options alone = config::options_with(id, *present);
     config::StreamOptions& one = alone.streams.front();
