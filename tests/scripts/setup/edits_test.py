@@ -33,7 +33,7 @@ rules = ["allow client-id %u-*", "deny publish f/+/x", "allow publish f/%c/#",
          "allow subscribe c/%c"]
 [[role]]
 name = "app"
-rules = ["deny receive f/+/x", "allow subscribe f/#", "allow publish c/+", "allow subscribe alarms"]
+rules = ["deny receive f/+/x", "allow subscribe f/#", "allow publish c/+"]
 [[queue]]
 name = "jobs"
 tenant = "farm"
@@ -70,8 +70,10 @@ DEVICES = {"d-1": ("3.1.1", "f/d-1/t", False), "d-2": ("5", "f/d-2/h", False),
 RECEIVERS = {"panel": ("5", "f/+/t", "f/+/t", False), "away": ("3.1.1", "f/#", "f/#", True),
              "d-9": ("3.1.1", "c/d-9", "c/d-9", True),
              "quick": ("5", "$queue/live", "f/+/h", False),
-             "slow": ("5", "$queue/jobs", "f/+/t", True), "siren": ("5", "alarms", "f/+/t", False)}
-HISTORY = "ctl history f/# --tenant farm --stream past --limit 1000 --json | json messages.payload"
+             "slow": ("5", "$queue/jobs", "f/+/t", True)}
+# Each store has its topics, and the command that reads it. No sink runs, so its queue keeps all.
+STORES = {"past": ("f/#", "ctl history f/# --stream past"), "hot": ("f/+/t", "ctl peek sink:hot")}
+PAYLOADS = " --tenant farm --limit 100 --json | json messages.payload"
 
 
 def covers(wide, narrow):
@@ -151,7 +153,7 @@ def script_of(name, text):
         yield from [*traffic(number), "advance 2s", "ctl problems"]  # up to 5.75 s
     for name, (version, *_) in RECEIVERS.items():
         yield connect(name, version, "--expiry 600")
-    yield from ["advance 2s", HISTORY]
+    yield from ["advance 2s", *(read + PAYLOADS for _, read in STORES.values())]
 
 
 def outcome_of(case):
@@ -161,8 +163,10 @@ def outcome_of(case):
              if command.startswith("publish ")
              and re.search(r"<- PUBACK( 0x10 .*)?$", output, re.M)]
     got = set(re.findall(r'(\S+) <- PUBLISH \S+ "(\S+)"', case))
-    got |= {("past", payload) for payload in steps[HISTORY].split()}
-    wanted = {"past": "f/#"} | {name: topics for name, (_, _, topics, _) in RECEIVERS.items()}
+    wanted = {name: topics for name, (_, _, topics, _) in RECEIVERS.items()}
+    for name, (topics, read) in STORES.items():
+        wanted[name] = topics
+        got |= {(name, payload) for payload in steps[read + PAYLOADS].split()}
     lost = {(name, payload) for name, topics in wanted.items() for topic, payload in acked
             if covers(topics, topic)} - got
     return ("without --yes" in steps["ctl apply set-up.toml --prune"],
