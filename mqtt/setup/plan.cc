@@ -241,7 +241,9 @@ std::string loss_of(const Step& step, const Held& held) {
   if (held.messages == 0) return {};
   const std::string count =
       std::to_string(held.messages) + (held.messages == 1 ? " message" : " messages");
-  if (!step.after) return step.id.kind == Kind::sink ? "" : "erases " + count;
+  if (!step.after && step.id.kind == Kind::sink)
+    return "leaves " + count + " unsent in the queue sink:" + step.id.name;
+  if (!step.after) return "erases " + count;
   const auto limits_of = [&step](const Definition& definition) {
     const config::Options alone = config::options_with(step.id, definition);
     config::QueueOptions one{.when_full = config::WhenFull::drop_oldest};

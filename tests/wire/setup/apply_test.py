@@ -110,7 +110,7 @@ def test_a_secret_goes_to_no_new_host():
             site.send("a")
             until(lambda: len(own.rows()) == 3, "each has its password")
             site.ctl("sink", "set", "named", "--url", other.keys["url"])
-            site.ctl("sink", "remove", "filed")
+            site.ctl("sink", "remove", "filed", "--yes")
             site.apply(table("sink", name="filed", password="(hidden)", **(keys | other.keys)))
             for name in ("filed", "named"):
                 check("password" in site.ctl("sink", "test", name, fails=True), name)
