@@ -334,6 +334,8 @@ void PersistentSessions::leave(Connection& connection) {
   tell(connection);
   const Session& session = connection.session();
   if (by_server(session.end())) return;  // a close by the server does not indicate a stuck message
+  // Nor does the end of a bridge, which also connects only to subscribe. It finds them itself.
+  if (connection.peer().own) return;
   const inbox::Seq behind = session.ended_clean() ? 0 : session.first_unacknowledged();
   loop_.node.shared.ended_behind(name_of(session), connection.persistent->birth, behind);
 }

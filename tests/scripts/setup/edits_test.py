@@ -103,7 +103,7 @@ def keeps_all(old, new, key=""):
 def edits_of(seed):
     """Yields files that differ in one character of a value, and whether each keeps all."""
     draw, old = random.Random(seed), tomllib.loads(SET_UP)
-    # These leave out the SQL, whose edits are not tried (known gap 110).
+    # These leave out the SQL, whose edits are not tried (known gap 103).
     values = [one.span(1) for one in re.finditer(r'(?:= |\[|,\s+)(\d+|"[^"]*")', SET_UP)]
     left = {False: EDITS, True: WIDER_EDITS}
     while any(left.values()):

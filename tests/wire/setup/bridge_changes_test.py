@@ -72,7 +72,7 @@ def test_another_node_delivers_by_the_old_lines():
         until(lambda: not any(one["up"] for one in site.ask("bridges")["bridges"]), "it is down")
         send(site.node.client(), "a/v1/x", 100)
         send(client(far.port), "c", 100)
-        site.ctl("bridge", "set", "far", *topics("v2/# out 1", "c in 1 new/"))
+        site.ctl("bridge", "set", "far", "--yes", *topics("v2/# out 1", "c in 1 new/"))
         check(not is_collected(site.node, "a/v1/x"), "the removed line collects")
         send(site.node.client(), "v2/x", 5)
         [runner] = {one["node"] for one in site.ask("bridges")["bridges"] if one["troubles"]}
@@ -92,9 +92,14 @@ def test_a_paused_bridge_collects_by_its_lines():
         there, sender = subscriber(far.port, 5, ("#", 1)), site.node.client()
         add(site, far.port, "--paused", "true", *topics("a out 1"))
         send(sender, "a", 3)
-        site.ctl("bridge", "set", "far", *topics("b out 1"))
+        site.ctl("bridge", "set", "far", "--yes", *topics("b out 1"))
         send(sender, "a", 3)
         send(sender, "b", 3)
+        # For each change, it connects to this node, and leaves without an ack.
+        for seconds in range(20, 26):
+            site.ctl("bridge", "set", "far", "--keep-alive-s", str(seconds))
+            site.ctl("bridge", "set", "far", *topics("b out 1", f"{seconds} out 1"), "--yes")
+        equal(site.node.logged("without an ack|keeps disconnecting"), [], "a stuck message")
         site.ctl("bridge", "resume", "far")
         expect(there, ("a", 3), ("b", 3))
 
