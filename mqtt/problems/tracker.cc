@@ -134,7 +134,9 @@ Tracker::Series& Tracker::add(Table& table, const Key& wanted, std::string_view 
   const auto [at, is_new] = table.try_emplace(key);
   Series& series = at->second;
   if (series.has_ended(now.steady_ms)) {
-    if (is_new || !counts || series.listed_ms >= series.first_ms)
+    // Events that were too few to be listed go on counting, unless they must last, too.
+    const bool goes_on = counts && info_of(key.kind).threshold.lasts_s == 0;
+    if (is_new || !goes_on || series.listed_ms >= series.first_ms)
       series.problem = {.key = key, .since_ms = now.wall_ms};
     series.first_ms = now.steady_ms;
     series.has_returned =
