@@ -46,6 +46,8 @@ export class Sender {
     } catch (error) {
       if (!error.message.endsWith("nothing is done without --yes")) throw error;
       await this.show(operation, parameters, el("p", `Click "${this.word}" again to go on.`));
+      // This scrolls to the plan, and a second Enter does not confirm it unseen.
+      Object.assign(this.outcome, {tabIndex: -1}).focus();
       return null;
     }
   }

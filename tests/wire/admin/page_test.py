@@ -430,6 +430,7 @@ def test_single_messages_of_a_queue():
                        "document.querySelectorAll('tbody tr').length == " + str(len(waiting(name))))
             page.run("[...document.querySelectorAll('tbody button')]"
                      f".find((e) => e.textContent == {word!r}).click()")
+            page.until("document.querySelector('dialog[open] .plan') != null")
             page.run("document.querySelector('dialog [value=yes]').click()")
             until(lambda: waiting(then) == left and first not in waiting(name), word)
         equal(page.complaints(), [], "errors of the page")
