@@ -158,9 +158,11 @@ CLI::App* add_ctl_command(CLI::App& app, CtlArguments& arguments,
   even->add_option("--rate", arguments.rebalance_rate, "clients to move per second")
       ->check(CLI::Range(1, 100'000))
       ->capture_default_str();
-  even->callback([&arguments] {
-    arguments.command.run = [&arguments](const Invocation& call) {
-      return rebalance(call, arguments.rebalance_rate);
+  const CLI::Option* dry_run =
+      even->add_flag("--dry-run")->description("only say how many would move");
+  even->callback([&arguments, dry_run] {
+    arguments.command.run = [&arguments, is_dry = dry_run->count() > 0](const Invocation& call) {
+      return rebalance(call, arguments.rebalance_rate, is_dry);
     };
   });
   return ctl;

@@ -49,9 +49,28 @@ int report_rebalance(const Invocation& call, const std::vector<ReadyNode>& nodes
                        : "clients that were sent away have not come back");
 }
 
+int report_plan(const Invocation& call, const std::vector<ReadyNode>& nodes) {
+  admin::Rows rows = {{"NODE", "CLIENTS"}};
+  std::uint64_t all = 0, excess = 0;
+  for (const ReadyNode& one : nodes) all += one.at_first.clients;
+  const std::uint64_t share = (all + nodes.size() - 1) / nodes.size();
+  for (const ReadyNode& one : nodes) {
+    rows.push_back({admin::name_of(call.status, one.id), std::to_string(one.at_first.clients)});
+    excess += one.at_first.clients - std::min<std::uint64_t>(one.at_first.clients, share);
+  }
+  const std::string count = std::to_string(excess);
+  if (call.json) {
+    std::printf("{\"dry_run\": true, \"to_move\": %s}\n", count.c_str());
+  } else {
+    std::printf("%sConnections above an even share, which it would move: %s\n",
+                admin::table(rows).c_str(), count.c_str());
+  }
+  return 0;
+}
+
 }  // namespace
 
-int rebalance(const Invocation& call, std::uint64_t rate) {
+int rebalance(const Invocation& call, std::uint64_t rate, bool dry_run) {
   std::vector<ReadyNode> nodes;
   for (const admin::NodeInfo& node : call.status.nodes) {
     if (node.leaves) continue;
@@ -62,6 +81,7 @@ int rebalance(const Invocation& call, std::uint64_t rate) {
     }
   }
   if (nodes.size() < 2) return call.fail("this needs two nodes or more that are ready");
+  if (dry_run) return report_plan(call, nodes);
   for (Rebalance core(rate);;) {
     const auto next = call.timer.now_ms() + Rebalance::kStepMs;
     std::vector<std::uint64_t> clients;

@@ -9,7 +9,7 @@
 namespace skald::tools {
 
 /// Evens out the connections among the ready nodes, moving `rate` clients a second. Returns the
-/// exit code: 0 when the connections are even.
-int rebalance(const Invocation& call, std::uint64_t rate);
+/// exit code: 0 when the connections are even. A dry run only says how many it would close.
+int rebalance(const Invocation& call, std::uint64_t rate, bool dry_run);
 
 }  // namespace skald::tools
