@@ -33,6 +33,8 @@ void AuditLog::outcome(journal::Event request, const Answer& answer) {
     }
     if (is_done) return;
   }
+  if (answer.is<Differences>() && answer.effects && answer.effects->empty())
+    request.text = request.text.substr(0, request.text.find(' ')) + ": no change";
   const std::string outcome = is_done ? "" : "refused or not confirmed: ";
   if (!is_done) lines_.push_back(outcome + request.text + " by " + request.by);
   const bool publishes = request.kind == journal::Kind::publish;

@@ -8,10 +8,12 @@
 #include "mqtt/admin/known_tenants.h"
 #include "mqtt/admin/operations/accounts.h"
 #include "mqtt/admin/operations/catalog.h"
+#include "mqtt/admin/operations/trial.h"
 #include "mqtt/admin/shared_users.h"
 #include "mqtt/admin/tenant_limits.h"
 #include "mqtt/problems/mutes.h"
 #include "mqtt/records/notes.h"
+#include "mqtt/records/state.h"
 
 namespace skald::admin {
 
@@ -256,6 +258,14 @@ void OwnOperations::handle(SetLimit& command, const Requester& by) {
                 Done{command.name + " of the tenant " + command.tenant + " is " + now}, by.reply);
 }
 
+/// Calls `use` with the accounts as they are now.
+static auto with_accounts(const Node& node, const std::string& tenant, auto use) {
+  const setup::RulesRef files = node.rules();
+  const auth::DirectoryRef users = files->users->with(node.records());
+  return use(Accounts{*users, *files->options, node.now_ms(), node.wall_time(), node.level(),
+                      tenant, [&node] { return node.random(); }});
+}
+
 void OwnOperations::use_records(Question question, const Requester& by) {
   if (with_password(question) != nullptr) {
     calls_.command({Executor::hasher}, question, [this, question, by](const Answer& hash) mutable {
@@ -267,29 +277,36 @@ void OwnOperations::use_records(Question question, const Requester& by) {
     });
     return;
   }
-  const setup::RulesRef files = node_.rules();
-  const auth::DirectoryRef users = files->users->with(node_.records());
-  const Accounts accounts{
-      *users, *files->options, node_.now_ms(), node_.wall_time(), node_.level(), by.tenant, [this] {
-        return node_.random();
-      }};
-  if (auto listed = list_accounts(question, accounts)) return by.reply(std::move(*listed));
-  records::Changes changes;
-  Answer done = edit_accounts(question, accounts, changes);
-  if (done.is<Refused>()) return by.reply(std::move(done));
-  Requester advised = by;
-  advised.reply = advising_on_shared_users(calls_, question, changes, by.reply);
-  const auto commit = [this, changes, done](Reply reply) {
-    calls_.commit(changes, done, std::move(reply));
-  };
-  add_losses(plan_of(changes, accounts), planning(question, advised, commit).trying(changes));
+  with_accounts(node_, by.tenant, [&](const Accounts& accounts) {
+    if (auto listed = list_accounts(question, accounts)) return by.reply(std::move(*listed));
+    records::Changes changes;
+    Answer done = edit_accounts(question, accounts, changes);
+    if (done.is<Refused>()) return by.reply(std::move(done));
+    Requester advised = by;
+    advised.reply = advising_on_shared_users(calls_, question, changes, by.reply);
+    const auto commit = [this, question, changes, done, tenant = by.tenant,
+                         revision = records::revision_of(*node_.records())](Reply reply) mutable {
+      // The trial takes time, in which a user may have got the role that this deletes.
+      if (revision != records::revision_of(*node_.records())) {
+        Answer again = with_accounts(node_, tenant, [&question](const Accounts& now) {
+          records::Changes unused;
+          return edit_accounts(question, now, unused);
+        });
+        if (again.is<Refused>()) return reply(std::move(again));
+      }
+      calls_.commit(changes, done, std::move(reply));
+    };
+    add_losses(plan_of(changes, accounts), planning(question, advised, commit).trying(changes));
+  });
 }
 
 Planning OwnOperations::planning(const Question& command, const Requester& by,
                                  std::function<void(Reply)> execute) {
   const auto planned = [consent = command.consent, reply = by.reply,
+                        is_confined = !by.tenant.empty(),
                         execute = std::move(execute)](Result<Differences> plan) {
     if (!plan) return reply(Refused{plan.error().message});
+    if (is_confined) hide_nodes(*plan);
     if (auto answer = answer_instead(*plan, consent)) return reply(std::move(*answer));
     const auto effects = std::make_shared<std::vector<Difference>>(std::move(plan->differences));
     execute([reply, effects, gaps = gaps_in(*plan)](Answer answer) {

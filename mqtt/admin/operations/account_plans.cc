@@ -32,6 +32,13 @@ Object user_in(std::string_view record, const Accounts& accounts) {
   return values;
 }
 
+/// True for a --keep-old that displaces a login which --until-end has promised to keep.
+bool cuts_old_login_short(std::string_view before, std::string_view after, std::uint64_t now_ms) {
+  const auto old = auth::StoredUser::decode(before), next = auth::StoredUser::decode(after);
+  return old.keeps_old_until_end && old.old_until_ms > now_ms && next.old_until_ms > now_ms &&
+         next.old.text() != old.old.text();
+}
+
 Object role_in(std::string_view record) {
   std::vector<std::string> rules;
   for (const std::string_view rule : pieces_of(record, '\n')) rules.push_back(config::quoted(rule));
@@ -111,6 +118,10 @@ Differences plan_of(const records::Changes& changes, const Accounts& accounts) {
     if (effect.kind == "user" && before && after && secret_in(old) != secret_in(change.value)) {
       effect.keys.emplace_back("credential = a new one");
       differs = true;
+      if (cuts_old_login_short(old, change.value, accounts.now_ms)) {
+        effect.loss = "ends its older login at once, and closes the clients that still use that";
+        plan.needs_yes = true;
+      }
     }
     // A deleted user or tenant leaves a record, which `--forget` erases.
     if (!before && !after && (effect.kind == "user" || effect.kind == "tenant")) {

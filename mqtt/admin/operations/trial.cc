@@ -232,4 +232,10 @@ std::string gaps_in(const Differences& plan) {
   return text;
 }
 
+void hide_nodes(Differences& plan) {
+  for (std::string& note : plan.notes) {
+    if (note.starts_with(kNotTried)) note = note.substr(0, note.find(':'));
+  }
+}
+
 }  // namespace skald::admin

@@ -95,5 +95,7 @@ void add_findings(const TryOnTraffic& tried, const Trial& trial, const ClusterSt
                   Differences& plan);
 /// The notes of the latter kind, to be appended to the answer of a command; usually empty.
 std::string gaps_in(const Differences& plan);
+/// Takes the names of nodes out of those notes, because a tenant's token may not see them.
+void hide_nodes(Differences& plan);
 
 }  // namespace skald::admin

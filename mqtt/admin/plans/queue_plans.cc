@@ -141,6 +141,7 @@ void plan(const Requeue& command, const Planning& planning) {
                      [effect, planning](const QueueDetail& found) {
                        Differences plan{{effect}};
                        for (const QueueInfo& one : found.queue) {
+                         if (one.waiting == 0) continue;
                          plan.notes.push_back("the dead letters among its " +
                                               count_text(one.waiting, "message") + " move back");
                        }

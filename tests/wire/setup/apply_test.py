@@ -1,10 +1,12 @@
 """`skald ctl export`, `diff` and `apply`, and what a definition from outside may do."""
+import concurrent.futures
 import select
+import signal
 import socket
 import tomllib
 
 from tests.mqtt.sink.real.targets import PASSWORD, Http, Postgresql
-from tests.wire.harness import OWN, main, slow
+from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.setup.site import SetUpSite, table
 from tools.testbed import check, equal, run, until
 
@@ -155,6 +157,28 @@ def test_sql_is_tried_before_it_is_live():
     with SetUpSite(1) as site:
         check("42" in site.ctl("rule", "test", "--topic", "a", "--payload", '{"n": 21}', "--select",
                                "SELECT 2 * (payload ->> '$.n') n FROM messages"), "the row")
+
+
+@slow
+@OWN
+@memory(400)
+def test_a_role_is_not_deleted_if_a_user_gets_it_during_the_trial():
+    """The trial waits for a node that stands still. That does not lead the records."""
+    with SetUpSite(3) as site, concurrent.futures.ThreadPoolExecutor() as pool:
+        site.ctl("role", "set", "spare", "allow all #")
+        status = site.ask("status")
+        leaders = {one["leader"] for one in status["ranges"] if one["store"] == "dist"}
+        name = next(one["name"] for one in status["nodes"] if one["id"] not in leaders)
+        index = [config.name for config in site.configs].index(name)
+        still, asked, data = site.nodes[index], site.nodes[index - 1], site.data(index - 1)
+        still.process.send_signal(signal.SIGSTOP)
+        try:
+            deletion = pool.submit(run, "ctl", "--data", data, "role", "delete", "spare")
+            asked.wait_for_log("audit: role-delete")
+            added = run("ctl", "--data", data, "user", "add", "ann", "--roles", "spare")
+            check(added[0] != 0 or deletion.result()[0] != 0, "both commands have succeeded")
+        finally:
+            still.process.send_signal(signal.SIGCONT)
 
 
 if __name__ == "__main__":
