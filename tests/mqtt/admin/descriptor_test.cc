@@ -26,7 +26,9 @@ BOOST_AUTO_TEST_CASE(all_fields_of_a_question_are_parameters) {
     Question question = one.question;
     std::set<std::string_view> names;
     std::set<std::uintptr_t> words;
-    const auto cover = [&words](auto* value) {
+    const auto cover = [&words, &consent = question.consent](auto* value) {
+      const void* const at = value;
+      if (at == &consent.dry_run || at == &consent.yes || at == &consent.plan) return;
       for (std::size_t i = 0; i < sizeof *value; ++i)
         words.insert((reinterpret_cast<std::uintptr_t>(value) + i) / 8);
     };

@@ -24,7 +24,7 @@ def referred(document, schema):
 
 def fits(document, schema, value, where):
     """A check of the few words of JSON Schema that the document uses."""
-    schema = referred(document, schema)
+    schema = referred(document, schema.get("oneOf", [schema])[0])  # the other is for a dry run
     if value is None:
         check(schema.get("nullable"), f"{where}: null")
         return
@@ -56,7 +56,8 @@ def test_each_operation_wants_a_token_of_its_role():
                 read = 409 if name == "may-stop" else 200  # a node alone may not
                 if name in ("history", "chart") and lower == broker.reader_token:
                     read = 403  # it shows payloads
-                equal(status, read if method == "GET" else 403, f"{name}, a lower role: {answer}")
+                equal(status, read if method == "GET" or name == "diff" else 403,
+                      f"{name}, a lower role: {answer}")
             status, answer = broker.call(method, name, broker.token, **parameters)
             check(status in (200, 409), f"{name} with the role operate: {status} {answer}")
             if status == 409:  # the node understands, and says why it does not do it

@@ -49,7 +49,7 @@ def test_a_deletion_asks_at_a_terminal():
         for answer, code in ((b"no\n", 1), (b"yes\n", 0)):
             check("trial" in site.ctl("tenants"), "the tenant is still there")
             done = at_terminal(site, "tenant delete trial", answer)
-            check("The tenant itself is deleted" in done.stderr, done.stderr)
+            check("delete tenant trial: this closes its clients" in done.stderr, done.stderr)
             equal(done.returncode, code)
         equal(at_terminal(site, "tenant delete trial --forget", b"yes\n").returncode, 0)
         site.ctl("publish", "app/1", "x", "--retain")

@@ -17,7 +17,8 @@ SAMPLES = {"id": "nobody", "topic": "a/b", "filter": "a/#", "level": "info", "ba
            "on": True, "store": "dist", "range": "1" * 16, "node": "1" * 16, "conf_ver": 1,
            "boundary_ver": 1, "entry": 1, "name": "MaximumQoS", "lines": '{"name": "a"}',
            "rules": "allow all #", "role": "read", "kind": "user", "action": "publish",
-           "toml": "", "number": 1, "client": "nobody", "messages": [{"topic": "a/b"}]}
+           "toml": "", "since": "1h", "number": 1,
+           "client": "nobody", "messages": [{"topic": "a/b"}]}
 
 
 def make_token(name, role, *options):

@@ -18,7 +18,8 @@ def test_a_password_from_standard_input_replaces_a_secret():
     with folder() as data, Node(arguments=("--port", "0", "--data", data)) as node:
         secret = add(data, "bob")
         bob = node.client(user_name="bob", password=secret)
-        ctl(data, "user", "change", "bob", "--ask-password", "--client-id", "one", stdin="sesame\n")
+        ctl(data, "user", "change", "bob", "--ask-password", "--client-id", "one", "--yes",
+            stdin="sesame\n")
         bob.expect_end(NOT_AUTHORIZED)
         equal([reason(node, "bob", secret, "one"), reason(node, "bob", "sesame", "two"),
                reason(node, "bob", "sesame", "one")], [BAD_PASSWORD, NOT_AUTHORIZED, 0])

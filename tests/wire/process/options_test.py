@@ -35,7 +35,7 @@ REFUSED = (
     ("ctl --data data retained --limit 1001", "--limit"),
     ("ctl --data data retained --limit 0", "--limit"),
     *((f"ctl --data data end a {other}", "excludes")
-      for other in ("--prefix a", "--user a", "--offline 1d", "--dry-run")),
+      for other in ("--prefix a", "--user a", "--offline 1d")),
     ("ctl --data data drain skald --off --rate 5", "excludes"),
     *((f"ctl --data data sink test a {other}", "needs a topic")
       for other in ("--payload 1", "--hex", "--select x", "--with a=b")),
@@ -67,7 +67,7 @@ ALWAYS = {
     "token": "--role --tenant --topics --expires",
     "import": "--data",
     "ctl": "--json --tenant --address --seconds --qos --retain --yes --rates --ordered --older "
-           "--url --token --ca-file --filter --prune --unset --client --field --steps "
+           "--url --token --ca-file --filter --prune --unset --client --field --steps --dry-run "
            "--no-wait --from --retry-delay-s --ack-timeout-s --prefetch "
            "--max-bytes --max-age-s --when-full --max-deliveries --dead-letters --topics "
            "--since --until --newest-first --stream --format --replay-rate --partitions "

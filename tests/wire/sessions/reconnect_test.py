@@ -124,7 +124,7 @@ def test_duel(broker):
             enter()
     equal(silent, 0, f"connections without an answer, beside {accepted} accepted")
     check(accepted > 50, f"only {accepted} got in")
-    warnings = len(broker.logged("clone.*several devices"))
+    warnings = len(broker.logged("Client id clone is used by several devices"))
     check(1 <= warnings <= broker.loops, f"{warnings} warnings of {broker.loops} loops")
 
 
