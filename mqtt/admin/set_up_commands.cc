@@ -326,7 +326,7 @@ class SetUpRun {
     for (const auto& [id, definition] : queues) {
       const std::uint64_t left = declared_.held[id].messages;
       if (left == 0) std::ignore = calls_.ask(UndeclareQueue{id.tenant, id.name});
-      if (left > 0) note(std::to_string(left) + " messages stay in the " + id.title());
+      if (left > 0) note("the " + id.title() + " keeps " + count_text(left, "message"));
     }
   }
 

@@ -2,6 +2,7 @@
 import {command, mayOperate, ownTenant} from "./api.js";
 import {el, notice} from "./dom.js";
 import {field} from "./manage.js";
+import {attend} from "./plan.js";
 import {plural} from "./words.js";
 
 const counts = ({tenant, sessions, messages, retained}) =>
@@ -32,7 +33,7 @@ function bulk(word, text, operation, fields, fixed, then) {
           outcome.replaceChildren(notice(`${dry ? "This would delete" : "Deleted"} ${counts(done)}${more ? " so far …" : "."}`, dry ? "warn" : "good"));
         }
         counted = dry ? JSON.stringify(wanted) : null;
-        if (!dry) then();
+        dry ? attend(outcome) : then();
       } catch (error) {
         outcome.replaceChildren(notice(error.message, "bad"));
       }

@@ -15,11 +15,17 @@ export const planView = ({differences, notes}) => el("div.plan",
   differences.length ? differences.map(effectView) : notice("This changes nothing."),
   notes.map((note) => el("p.hint", `${sentence(note)}.`)));
 
+/** A plan without a loss gives no yes, so the node still refuses a loss that has come since. */
+const consentTo = (plan) => ({yes: plan.needs_yes, plan: plan.id});
+
+/** Scrolls to a plan. It also takes the focus from its form, so that a second Enter confirms nothing. */
+export const attend = (outcome) => Object.assign(outcome, {tabIndex: -1}).focus();
+
 /** Shows the plan in a dialog, and carries it out if the user agrees. Resolves to the answer, or else to null. */
 export async function confirmed(title, text, word, operation, parameters) {
   const plan = await planOf(operation, parameters);
   if (!await confirm(title, [el("p", text), planView(plan)], word)) return null;
-  return command(operation, {...parameters, yes: true, plan: plan.id});
+  return command(operation, {...parameters, ...consentTo(plan)});
 }
 
 /** Sends the requests of one form, and shows their plans in `outcome`. `word` is on its button. */
@@ -32,22 +38,21 @@ export class Sender {
 
   async show(operation, parameters, ...below) {
     const plan = await planOf(operation, parameters);
-    this.#shown = {request: JSON.stringify([operation, parameters]), id: plan.id};
+    this.#shown = {request: JSON.stringify([operation, parameters]), plan};
     this.outcome.replaceChildren(planView(plan), ...below);
   }
 
   /** Resolves to the answer; or to null, if the user has to see the plan first. */
   async send(operation, parameters) {
-    const {request, id} = this.#shown;
+    const {request, plan} = this.#shown;
     this.#shown = {};
-    const consent = request === JSON.stringify([operation, parameters]) && {yes: true, plan: id};
+    const consent = request === JSON.stringify([operation, parameters]) && consentTo(plan);
     try {
       return await command(operation, {...parameters, ...consent});
     } catch (error) {
       if (!error.message.endsWith("nothing is done without --yes")) throw error;
       await this.show(operation, parameters, el("p", `Click "${this.word}" again to go on.`));
-      // This scrolls to the plan, and a second Enter does not confirm it unseen.
-      Object.assign(this.outcome, {tabIndex: -1}).focus();
+      attend(this.outcome);
       return null;
     }
   }
