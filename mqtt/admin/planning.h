@@ -9,6 +9,7 @@
 
 #include "mqtt/admin/calls.h"
 #include "mqtt/admin/host.h"
+#include "mqtt/admin/operations/operation.h"
 #include "mqtt/admin/operations/plan.h"
 #include "mqtt/admin/status_rounds.h"
 #include "mqtt/setup/plan.h"
