@@ -15,7 +15,7 @@ namespace skald::admin {
 
 struct DiffSetUp;
 
-/// Who makes the plan of an operation.
+/// The part of the asked node that makes an operation's plan.
 enum class PlannedBy : std::uint8_t {
   nobody,    ///< it changes nothing
   planning,  ///< make_plan()

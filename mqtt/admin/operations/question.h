@@ -108,8 +108,8 @@ class Answer : public AnyValue {
   /// The record, for code that walks over any answer.
   FieldRef record() { return record_(*this); }
 
-  /// What a command has done, even if it was refused halfway. It is for the journal, and does not
-  /// leave the node.
+  /// The changes that the command has made, even if it failed halfway. The node writes them into
+  /// the journal, and does not send them to the operator.
   std::shared_ptr<const std::vector<Difference>> effects;
 
  private:

@@ -83,7 +83,7 @@ std::string topics_in(const Finding& one) {
   return text;
 }
 
-/// What the change of `subject` takes away, as words that follow "this".
+/// The losses that the trial blames on the changed object `subject`, such as "closes 3 clients".
 std::vector<std::string> losses_in(const Trial& trial, std::string_view subject) {
   const auto of = [&](const char* kind) { return finding_in(trial, subject, kind); };
   std::vector<std::string> all;

@@ -1,4 +1,4 @@
-// What one client would lose if some roles or users had other records.
+// Compares a client's present rights with those after a planned change of roles or users.
 //
 // Pure, and too slow for each message. A client loses only what it may do at present, so one that
 // is refused already loses nothing. An HTTP service for permissions is not asked.
