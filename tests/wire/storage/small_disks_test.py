@@ -11,7 +11,7 @@ from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.messages import leave
 from tests.wire.storage.small_nodes import FULL, MB, PAYLOAD, SmallNodes, consume, send
 from tools.testbed import check, elapse, equal, until
-from tools.testbed.packets import publish
+from tools.testbed.packets import connect, publish
 
 
 @slow
@@ -61,8 +61,19 @@ def test_a_burst_of_wills_fills_no_disk():
     with SmallNodes(120, 120, 600) as site:
         for number in range(100):
             site.nodes[0].subscriber(("a", 1), version=4, name=f"away{number}", clean=False).close()
-        dying = [site.nodes[0].client(will=("a", os.urandom(60_000), 1, False, b""))
-                 for _ in range(100)]
+        dying = []
+
+        def enters():
+            """Large wills are paced, so a fast machine sees some refusals."""
+            client = site.nodes[0].socket()
+            will = ("a", os.urandom(60_000), 1, False, b"")
+            reason = client.ask(connect("", 5, will=will)).reason
+            check(reason in (0, FULL), f"reason code {reason}")
+            if reason == 0:
+                dying.append(client)
+            return reason == 0
+        while len(dying) < 100:
+            until(enters, f"a client with a will is admitted beside {len(dying)} others", 30)
         free = site.watch(lambda index: site.disks[index].free() + site.ballast(index))
         for client in dying:
             client.close()
