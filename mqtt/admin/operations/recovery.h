@@ -9,7 +9,8 @@ namespace skald::admin {
 
 /// Picks the most up-to-date copy of each `lost` range by Raft's election rule (5.4.1); the lowest
 /// node id breaks ties. So the result does not depend on which node is asked, or how often. Skips a
-/// range if any of its copies has a leader.
+/// range if any of its copies has a leader. The dist range comes last: once it has a leader, a node
+/// may learn that its liveness epoch has ended, and answers no command while it starts a new one.
 std::vector<RecoverRange> copies_to_go_on(const std::vector<RangeInfo>& lost,
                                           const std::vector<CopyInfo>& copies);
 

@@ -53,6 +53,16 @@ BOOST_AUTO_TEST_CASE(a_range_that_goes_on_is_left_alone) {
   BOOST_CHECK(chosen({recovered, copy(kTwo, 9, 99)}) == kOne);
 }
 
+BOOST_AUTO_TEST_CASE(the_range_with_the_liveness_epochs_comes_last) {
+  RangeInfo dist = lost(8);
+  dist.store = "dist";
+  CopyInfo of_dist = copy(kOne, 3, 90);
+  of_dist.range = dist.id;
+  const auto all = copies_to_go_on({dist, lost(7)}, {of_dist, copy(kOne, 3, 90)});
+  BOOST_REQUIRE_EQUAL(all.size(), 2U);
+  BOOST_CHECK_EQUAL(all.back().store, "dist");
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
