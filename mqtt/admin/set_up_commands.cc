@@ -143,6 +143,7 @@ class SetUpRun {
     const auto rules = node_.rules();
     const records::TableRef table = node_.records();
     present_ = {setup::all_in(*table), rules->users->with(table), rules->file};
+    present_.level = node_.level();
     for (const auto& one : declared_.definitions) {
       if (!config::is_of_a_sink(one.first.name)) present_.definitions.insert(one);
     }

@@ -299,6 +299,7 @@ Status AccountEditor::set_role(const std::string& name, const std::string& rules
   if (name == kRoleAll && table_.find(records::key_of(Kind::role, name)).empty())
     return about("role", name, "is built in");
   if (Status sound = check_role(name, rules); !sound) return sound;
+  if (Status known = check_level_of_role(rules, level_); !known) return known;
   changes_.push_back({records::key_of(Kind::role, name), rules});
   return {};
 }

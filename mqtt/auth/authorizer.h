@@ -78,6 +78,10 @@ class Authorizer {
   bool restricts(Access& access, std::string_view client_id) {
     return access.service || !rights_of(access, client_id).everything();
   }
+  /// The limits that the client's roles set for its user.
+  const UserLimits& limits(Access& access, std::string_view client_id) {
+    return rights_of(access, client_id).limits();
+  }
 
   struct Counters {
     std::uint64_t judged = 0;  // checks that missed the cache

@@ -186,6 +186,7 @@ bool depends_on_client(const RuleSet& rules, std::string_view client_id) {
 Rights::Rights(std::span<const RuleSet* const> rules, std::string_view user,
                std::string_view client_id, std::uint64_t version, std::uint64_t serial)
     : version_(version), serial_(serial) {
+  for (const RuleSet* set : rules) limits_.complete(set->limits);
   for (const RuleSet* set : rules) {
     // Such a name gets nothing from patterns. It gets nothing from later sets either, because
     // otherwise it would escape the patterns that deny.

@@ -52,6 +52,19 @@ struct Rule {
 /// * Roles: subscribe rules do not affect which messages a client may receive.
 enum class Dialect : std::uint8_t { skald, topic_lines, pattern_lines, emqx, role };
 
+/// What roles allow each of their users, over all its connections (role.h). 0: no limit.
+struct UserLimits {
+  std::uint64_t stored_bytes_per_second = 0;
+  std::uint64_t delayed_messages = 0;
+
+  /// Takes those of `later` that are not set yet, so the first line about a limit decides.
+  void complete(const UserLimits& later) {
+    if (stored_bytes_per_second == 0) stored_bytes_per_second = later.stored_bytes_per_second;
+    if (delayed_messages == 0) delayed_messages = later.delayed_messages;
+  }
+  bool operator==(const UserLimits&) const = default;
+};
+
 struct RuleSet {
   bool everything = false;  // no restrictions
   Dialect dialect = Dialect::skald;
@@ -60,6 +73,7 @@ struct RuleSet {
   std::vector<Rule> receive{};
   /// Patterns of the client ids that a role allows; see fits_client_id().
   std::vector<std::string> client_ids{};
+  UserLimits limits{};
 
   bool operator==(const RuleSet&) const = default;
 };
@@ -101,6 +115,7 @@ class Rights {
          std::uint64_t version, std::uint64_t serial);
 
   bool everything() const { return everything_; }
+  const UserLimits& limits() const { return limits_; }
   std::uint64_t version() const { return version_; }
   std::uint64_t serial() const { return serial_; }
   /// A hash of the compiled rules. Unlike version(), it stays when only the rules of others change.
@@ -146,6 +161,7 @@ class Rights {
   std::uint64_t version_;
   std::uint64_t serial_;
   std::uint64_t digest_ = 0;
+  UserLimits limits_;
   std::array<std::vector<Entry>, 3> entries_;  // by Action; the first match decides
 };
 using RightsRef = std::shared_ptr<const Rights>;

@@ -1,8 +1,10 @@
 #include "mqtt/auth/role.h"
 
 #include <algorithm>
+#include <charconv>
 
 #include "config/base/text.h"
+#include "config/base/units.h"
 #include "config/keys.h"
 #include "mqtt/auth/stored_user.h"
 #include "mqtt/topic/topic.h"
@@ -26,6 +28,26 @@ constexpr RoleAction kRoleActions[] = {
     {.name = "subscribe-pattern", .subscribe = true},
     {.name = "subscribe-literal", .subscribe = true, .literal = true}};
 
+bool is_limit(std::string_view line) {
+  const std::vector<std::string_view> words = words_of(line);
+  return !words.empty() && words[0] == "limit";
+}
+
+/// Returns what is wrong with the line `limit NAME NUMBER`, or an empty string.
+std::string_view add_limit(const std::vector<std::string_view>& words, UserLimits& limits) {
+  constexpr std::uint64_t kMost = std::uint64_t{1} << 36;
+  if (words.size() != 3 || (words[1] != kStoredBytesLimit && words[1] != kDelayedMessagesLimit))
+    return "write limit stored-bytes-per-second SIZE, or limit delayed-messages NUMBER";
+  const bool is_size = words[1] == kStoredBytesLimit;
+  std::uint64_t& limit = is_size ? limits.stored_bytes_per_second : limits.delayed_messages;
+  if (limit != 0) return "the role has this limit already";
+  if (std::from_chars(words[2].begin(), words[2].end(), limit).ptr != words[2].end())
+    limit = static_cast<std::uint64_t>(quantity_in(words[2], is_size ? "bytes" : "").value_or(0));
+  if (limit > 0 && limit <= kMost) return {};
+  return is_size ? "the size is from 1 to 64GiB, such as 20000 or 20KiB"
+                 : "the number is from 1 to 68719476736";
+}
+
 Result<std::vector<RuleSet>> parse_rules(std::string_view text, const std::string& origin,
                                          bool is_new) {
   if (pieces_of(text, '\n').empty())
@@ -37,6 +59,11 @@ Result<std::vector<RuleSet>> parse_rules(std::string_view text, const std::strin
       return Error{"the rule \"" + config::escaped(line) + "\": " + std::string(why)};
     };
     const std::vector<std::string_view> words = words_of(line);
+    if (is_limit(line)) {
+      const std::string_view problem = add_limit(words, sets.front().limits);
+      if (!problem.empty()) return wrong(problem);
+      continue;
+    }
     if (words.size() < 3 || (words[0] != "allow" && words[0] != "deny")) {
       return wrong("write allow or deny, an action, and a topic filter");
     }
@@ -71,6 +98,11 @@ Result<std::vector<RuleSet>> parse_rules(std::string_view text, const std::strin
 }
 
 }  // namespace
+
+Status check_level_of_role(std::string_view text, std::uint32_t level) {
+  if (level >= 4 || std::ranges::none_of(pieces_of(text, '\n'), is_limit)) return {};
+  return Error{"a limit in a role needs level 4; see `skald ctl level`"};
+}
 
 Result<std::vector<RuleSet>> parse_role(std::string_view text) {
   return parse_rules(text, "", true);

@@ -61,6 +61,12 @@ Result<Definition> valid(const Id& id, const Definition& definition) {
   return sound ? plain : Error{id.title() + ": " + config::escaped(sound.error().message)};
 }
 
+Status check_level(const Id& id, Definition definition, std::uint32_t level) {
+  if (id.kind != Kind::role) return {};
+  const Status known = auth::check_level_of_role(absl::StrJoin(definition["rules"], "\n"), level);
+  return known ? known : Error{id.title() + ": " + known.error().message};
+}
+
 Status check_roles(const config::Options& options) {
   for (const config::RoleOptions& role : options.roles) {
     const auto sound = valid({Kind::role, {}, role.name}, {{"rules", role.rules}});

@@ -32,6 +32,8 @@ using FileRef = std::shared_ptr<const File>;
 Result<Definition> valid(const Id& id, const Definition& definition);
 /// Checks the `[[role]]` tables.
 Status check_roles(const config::Options& options);
+/// Fails if a cluster of this level cannot have the definition yet.
+Status check_level(const Id& id, Definition definition, std::uint32_t level);
 
 /// `wanted`, with the keys that it leaves to the cluster.
 Definition completed(const Id& id, Definition wanted, const State& present);

@@ -104,6 +104,8 @@ Result<Merged> merge(const Id& id, const State& table, const State& present, Ori
                      const Author& author, bool is_implied, const Keys& defaults) {
   if (is_merged(table, origin, author, defaults) && !is_left_to_former_member(origin, author))
     return Merged{present, std::move(origin)};
+  if (const Status known = table ? check_level(id, *table, author.level) : Status(); !known)
+    return known.error();
   const auto found = std::ranges::find(origin.files, author.node, &Origin::File::node);
   const bool remembers = found != origin.files.end();
   Origin::File last = remembers ? *found : Origin::File{author.node};

@@ -43,6 +43,7 @@ class Planner {
     const State own = present_.has_secrets ? present_.file->own(id) : State();
     if (next) next = admitted(id, *next, before, own);
     note(!next ? next.error() : before ? check_fixed_keys(id, *before, *next) : Status());
+    note(check_level(id, definition, present_.level));
     steps_.push_back({id, before, after_[id] = next ? *next : definition});
   }
 

@@ -1,6 +1,7 @@
 // Turns the definitions of a command into the steps that bring the cluster there. Pure.
 #pragma once
 
+#include "config/base/release.h"
 #include "config/load.h"
 #include "mqtt/setup/file.h"
 
@@ -23,6 +24,7 @@ struct Present {
   auth::DirectoryRef users;  ///< with the records
   FileRef file;
   bool has_secrets = true;  ///< false after hide_secrets()
+  std::uint32_t level = kLevelNow;
 };
 
 /// Returns a step for each of `wanted` and of `deleted`, each after those that it depends on. The

@@ -15,7 +15,7 @@ const kKeepOld = [
     hint: "Choose the second if several clients share the user."}];
 const keptOld = ({keep_old, until_end, ...rest}) => ({...rest, ...(keep_old && {keep_old}), ...(until_end === "true" && {until_end: true})});
 const kRules = {name: "rules", title: "Rules", rows: 6, required: true, placeholder: "allow publish sensors/%u/#",
-  hint: "One per line: allow|deny publish|subscribe|all FILTER. The first matching rule decides."};
+  hint: "One per line: allow|deny publish|subscribe|all FILTER. The first matching rule decides. For each user: limit stored-bytes-per-second SIZE, limit delayed-messages NUMBER."};
 const kTokenRole = {name: "role", title: "Role", options: ["read", "watch", "operate", "publish", "send", "disabled"].map((one) => [one, one])};
 const kRestrictions = [
   {name: "tenant", title: "Tenant", hint: "The only tenant that the token reaches. Leave empty for the whole cluster."},

@@ -307,11 +307,12 @@ struct SetRole {
   std::string rules;
 
   Parameters parameters() {
-    return {{"name", &name, "name", "its name", kRequired},
-            {"rules", &rules, "rules",
-             "each is \"allow|deny publish|subscribe|all FILTER\"; %u and %c "
-             "stand for user and client id",
-             kRequired}};
+    return {
+        {"name", &name, "name", "its name", kRequired},
+        {"rules", &rules, "rules",
+         "each is \"allow|deny publish|subscribe|all FILTER\"; %u and %c "
+         "stand for user and client id. Or \"limit stored-bytes-per-second|delayed-messages N\"",
+         kRequired}};
   }
 };
 

@@ -84,6 +84,10 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
   /// The filter whose rights decide about a SUBSCRIBE to `filter`: that of the queue, if
   /// check_queue() would put it in. For a stream, it is the part that is matched against topics.
   std::string filter_to_judge(std::string_view tenant, const std::string& filter);
+  /// See auth::Authorizer::limits().
+  const auth::UserLimits& limits(auth::Access& access, std::string_view client_id) {
+    return authorizer_.limits(access, client_id);
+  }
   /// See auth::Authorizer::may_consume().
   bool may_consume(LoopClient& client, std::string_view subscription);
   /// See auth::Authorizer::digest().
