@@ -82,6 +82,7 @@ struct Listener {
   bool access_tokens = false;
   Anonymous anonymous = Anonymous::standard;
   std::string default_role;
+  std::string tenant;  ///< the only one whose clients it admits; empty: all
   std::string path;
   std::string origins;
 
