@@ -74,6 +74,8 @@ Result<admin::Question> read(const admin::Descriptor& operation, const Request& 
       // The admin actor normally validates requests. Stream requests bypass it, so validate them
       // here.
       operation.handler.way == admin::Handler::stream) {
+    if (const Status fits = admin::check_bounds(operation.parameters(*question)); !fits)
+      return fits.error();
     if (const Status fits = operation.check(*question); !fits) return fits.error();
   }
   return question;

@@ -63,7 +63,7 @@ void make_optional(json_t* schema) {
   json_object_foreach(json_object_get(record, "properties"), name, member) make_optional(member);
 }
 
-/// The schema of a parameter, including its default.
+/// The schema of a parameter, including its default and its bounds. Those of texts are in bytes.
 json_t* parameter_schema(const admin::Parameter& parameter) {
   json_t* const schema = schema_of(parameter.field());
   make_optional(schema);
@@ -72,6 +72,14 @@ json_t* parameter_schema(const admin::Parameter& parameter) {
       number && **number != 0) {
     json_object_set_new(schema, "default", json_integer(static_cast<int>(**number)));
   }
+  const auto bound = [schema](const char* name, std::uint64_t value) {
+    if (value != 0 && value <= INT64_MAX)
+      json_object_set_new(schema, name, json_integer(static_cast<json_int_t>(value)));
+  };
+  const bool is_list = parameter.field().kind == admin::FieldRef::Kind::list;
+  bound("minimum", parameter.value.bounds.least);
+  bound(is_list ? "maxItems" : "maximum", parameter.value.bounds.most);
+  bound(is_list ? "x-maxBytes" : "maxLength", parameter.value.bounds.bytes);
   return schema;
 }
 

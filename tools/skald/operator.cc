@@ -118,9 +118,9 @@ void add_parameter(Command& command, const admin::Parameter& parameter) {
       const std::optional<std::int64_t> number = quantity_in(text, unit);
       return number ? std::to_string(*number) : text;
     });
-  }
-  if (const auto [least, most] = parameter.between; most != 0) {
-    option->check(CLI::Range(least, most))->capture_default_str();
+    // The help shows a range only if it is narrow enough to matter.
+    if (const auto& bounds = parameter.value.bounds; bounds.most <= 100'000)
+      option->check(CLI::Range(bounds.least, bounds.most))->capture_default_str();
   }
 }
 
@@ -520,7 +520,7 @@ void add_words(Command& command, admin::ReadTrace& trace) {
       ->check(CLI::IsMember({"client", "topic"}));
   command.line.add_option("name", trace.filter, "a client id, or a topic filter")->required();
   add_parameter(command,
-                {"seconds", &command.seconds, "--seconds", "how long", false, {}, {1, 86'400}});
+                {"seconds", admin::between(&command.seconds, 1, 86'400), "--seconds", "how long"});
 }
 
 int perform(const Command& command, admin::ReadTrace& trace, const Invocation& call) {

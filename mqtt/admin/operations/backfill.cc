@@ -24,14 +24,16 @@ void Backfilled::add(Backfilled page) {
 }
 
 Parameters BackfillSink::parameters() {
-  return {{"name", &name, "name", "name of the sink", kRequired},
-          {"since", &since, "--since",
-           "earliest, an age such as 90s, 15m, 24h or 7d, or 2026-01-31T12:00:00Z", kRequired},
-          {"until", &until, "--until", "likewise; the messages before it. By default now"},
-          {"stream", &stream, "--stream", "read this stream, even if it has only some topics"},
-          {"after", &after, "--after", "continue there; it overrides both times"},
-          {"rate", &rate, "--rate", "most messages a second; 0: as fast as the sink takes them"},
-          {"dry_run", &dry_run, "--dry-run", "only count the messages"}};
+  return {
+      {"name", as_name(&name), "name", "name of the sink", kRequired},
+      {"since", as_word(&since), "--since",
+       "earliest, an age such as 90s, 15m, 24h or 7d, or 2026-01-31T12:00:00Z", kRequired},
+      {"until", as_word(&until), "--until", "likewise; the messages before it. By default now"},
+      {"stream", as_name(&stream), "--stream", "read this stream, even if it has only some topics"},
+      {"after", as_cursor(&after), "--after", "continue there; it overrides both times"},
+      {"rate", any_number(&rate), "--rate",
+       "most messages a second; 0: as fast as the sink takes them"},
+      {"dry_run", &dry_run, "--dry-run", "only count the messages"}};
 }
 
 std::vector<Difference> BackfillSink::effects(const Backfilled& range) const {

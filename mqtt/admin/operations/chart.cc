@@ -42,25 +42,22 @@ ChartPage page_of(const sink::Chart& chart) {
 }
 
 Parameters ShowChart::parameters() {
-  return {
-      tenant_parameter(tenant),
-      {"filter", &filter, "filter", "a topic, or a topic filter", kRequired},
-      {"field", &field, "--field",
-       "the number, by its JSON keys joined with _; a bare one is `value`"},
-      {"by", &by, "--by", "comma-separated fields that tell the senders of one topic apart"},
-      {"since", &since, "--since", "an age such as 90s, 15m, 24h or 7d, or 2026-01-31T12:00:00Z"},
-      {"until", &until, "--until", "likewise; the messages before it"},
-      {"stream", &stream, "--stream", "read this stream, even if it has only a part of the filter"},
-      {"after", &after, "--after", "`next` of the previous page"},
-      {"steps", &steps, "--steps", "the most steps, from 2 to 1000"}};
+  return {tenant_parameter(tenant),
+          {"filter", as_string(&filter), "filter", "a topic, or a topic filter", kRequired},
+          {"field", text_up_to(&field, sink::Chart::kNameBytes), "--field",
+           "the number, by its JSON keys joined with _; a bare one is `value`"},
+          {"by", text_up_to(&by, sink::Chart::kByBytes), "--by",
+           "comma-separated fields that tell the senders of one topic apart"},
+          {"since", as_word(&since), "--since",
+           "an age such as 90s, 15m, 24h or 7d, or 2026-01-31T12:00:00Z"},
+          {"until", as_word(&until), "--until", "likewise; the messages before it"},
+          {"stream", as_name(&stream), "--stream",
+           "read this stream, even if it has only a part of the filter"},
+          {"after", as_cursor(&after), "--after", "`next` of the previous page"},
+          {"steps", between(&steps, 2, kRowsMax), "--steps", "the most steps, from 2 to 1000"}};
 }
 
-Status ShowChart::check() const {
-  if (steps < 2 || steps > kRowsMax) return Error{"steps must be from 2 to 1000"};
-  if (field.size() > sink::Chart::kNameBytes) return Error{"field must not exceed 200 bytes"};
-  if (by.size() > sink::Chart::kByBytes) return Error{"by must not exceed 1024 bytes"};
-  return check_topics_filter(filter);
-}
+Status ShowChart::check() const { return check_topics_filter(filter); }
 
 std::string ShowChart::view(const ChartPage& answer, const ClusterStatus&) {
   Rows rows = {{"TOPIC", "FROM (UTC)", "COUNT", "MIN", "MEAN", "MAX"}};

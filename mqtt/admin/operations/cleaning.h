@@ -99,12 +99,12 @@ struct EndSessions : BulkDeletion {
   std::string offline{};
 
   Parameters parameters() {
-    return {
-        {"tenant", &tenant, {}, "name of a tenant; \"default\" if absent"},
-        {"prefix", &prefix, "--prefix", "sessions whose client id begins with this"},
-        {"user", &user, "--user", "sessions of this user: USER or TENANT/USER"},
-        {"offline", &offline, "--offline", "sessions offline for at least this long, such as 7d"},
-        dry_run_parameter()};
+    return {{"tenant", as_name(&tenant), {}, "name of a tenant; \"default\" if absent"},
+            {"prefix", as_string(&prefix), "--prefix", "sessions whose client id begins with this"},
+            {"user", as_string(&user), "--user", "sessions of this user: USER or TENANT/USER"},
+            {"offline", as_word(&offline), "--offline",
+             "sessions offline for at least this long, such as 7d"},
+            dry_run_parameter()};
   }
   bool has_condition() const { return !(tenant + prefix + user + offline).empty(); }
   Status confine(const std::string& own) {
@@ -112,8 +112,6 @@ struct EndSessions : BulkDeletion {
   }
   Status check() {
     if (!has_condition()) return Error{"name a prefix, a user, a tenant or a time offline"};
-    if (prefix.size() > UINT16_MAX || user.size() > UINT16_MAX)
-      return Error{"a prefix or user has at most 65535 bytes"};
     const Status age = check_age("offline", offline);
     return age ? take_tenant_from(user) : age;
   }
@@ -135,10 +133,11 @@ struct ClearRetained : BulkDeletion {
   std::string older{};
 
   Parameters parameters() {
-    return {tenant_parameter(tenant),
-            {"filter", &filter, "filter", "a topic, or a topic filter", kRequired},
-            {"older", &older, "--older", "only messages of at least this age, such as 30d"},
-            dry_run_parameter()};
+    return {
+        tenant_parameter(tenant),
+        {"filter", as_string(&filter), "filter", "a topic, or a topic filter", kRequired},
+        {"older", as_word(&older), "--older", "only messages of at least this age, such as 30d"},
+        dry_run_parameter()};
   }
   Status check() const {
     if (const std::string problem = config::filter_problem(filter); !problem.empty())
@@ -160,7 +159,7 @@ struct PurgeTenant : BulkDeletion {
       .role = config::Role::operate};
 
   Parameters parameters() {
-    return {{"name", &tenant, "name", "its name", kRequired}, dry_run_parameter()};
+    return {{"name", as_name(&tenant), "name", "its name", kRequired}, dry_run_parameter()};
   }
   Status check() const { return check_tenant(); }
   std::vector<Difference> effects(const Deleted& done) const {

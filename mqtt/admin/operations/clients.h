@@ -49,7 +49,7 @@ struct ClientInfo {
 };
 
 inline Parameter id_parameter(std::string& id) {
-  return {"id", &id, "client", "client id", kRequired, {}, {}, true};
+  return {"id", as_string(&id), "client", "client id", kRequired, {}, true};
 }
 
 /// Merges two rows about the same client. One comes from the loop that has its connection, and the
@@ -127,17 +127,23 @@ struct ListClients {
   std::string contains{};
 
   Parameters parameters() {
-    return {{"tenant", &tenant, "--tenant", "only this tenant"},
-            {"prefix", &prefix, "[prefix]", "beginning of the client id", !kRequired, {}, {}, true},
-            {"contains", &contains, "--contains",
+    return {{"tenant", as_name(&tenant), "--tenant", "only this tenant"},
+            {"prefix",
+             as_string(&prefix),
+             "[prefix]",
+             "beginning of the client id",
+             !kRequired,
+             {},
+             true},
+            {"contains", as_string(&contains), "--contains",
              "a part of the client id; also finds clients without a session that were seen lately"},
-            {"address", &address, "--address", "beginning of the client's address"},
-            {"user", &user, "--user", "beginning of the user's name"},
-            {"state", &state, "--state", "connected or away"},
-            {"sort", &sort, "--sort", "queue: the longest queues first, as one page"},
-            {"after_tenant", &after.tenant, "--after-tenant",
+            {"address", as_string(&address), "--address", "beginning of the client's address"},
+            {"user", as_string(&user), "--user", "beginning of the user's name"},
+            {"state", as_word(&state), "--state", "connected or away"},
+            {"sort", as_word(&sort), "--sort", "queue: the longest queues first, as one page"},
+            {"after_tenant", as_name(&after.tenant), "--after-tenant",
              "tenant of the previous page's last client; defaults to the listed tenant"},
-            {"after_id", &after.id, "--after", "id of the previous page's last client"},
+            {"after_id", as_string(&after.id), "--after", "id of the previous page's last client"},
             limit_parameter(limit)};
   }
   Status check() {
@@ -209,7 +215,7 @@ struct ShowClient {
   Parameters parameters() {
     return {tenant_parameter(name.tenant),
             id_parameter(name.id),
-            {"after", &after, "--after", "last filter of the previous page"},
+            {"after", as_string(&after), "--after", "last filter of the previous page"},
             limit_parameter(limit)};
   }
   void merge(ClientDetail& whole, ClientDetail& part) const {
@@ -288,7 +294,7 @@ struct ShowQueue {
   Parameters parameters() {
     return {tenant_parameter(name.tenant),
             id_parameter(name.id),
-            {"after", &after, "--after", "number of the previous page's last message"},
+            {"after", any_number(&after), "--after", "number of the previous page's last message"},
             limit_parameter(limit)};
   }
   void merge(Queue& whole, Queue& part) const {
@@ -327,10 +333,7 @@ struct EndSession {
   ClientName name;
 
   Parameters parameters() { return {tenant_parameter(name.tenant), id_parameter(name.id)}; }
-  Status check() const {
-    if (name.id.size() > UINT16_MAX) return Error{"a client id has at most 65535 bytes"};
-    return name.id.empty() ? Error{"a client id is missing"} : Status();
-  }
+  Status check() const { return name.id.empty() ? Error{"a client id is missing"} : Status(); }
 };
 
 struct Kicked {
@@ -354,8 +357,8 @@ struct Kick {
   std::string name;
 
   Parameters parameters() {
-    return {{"kind", &kind, "kind", "user or tenant", kRequired},
-            {"name", &name, "name", "USER or TENANT/USER; or the tenant", kRequired}};
+    return {{"kind", as_word(&kind), "kind", "user or tenant", kRequired},
+            {"name", as_string(&name), "name", "USER or TENANT/USER; or the tenant", kRequired}};
   }
   Status check() const {
     const bool fits = (kind == "user" || kind == "tenant") && !name.empty();
@@ -391,12 +394,12 @@ struct SubscribeClient {
   Parameters parameters() {
     return {tenant_parameter(name.tenant),
             id_parameter(name.id),
-            {"filter", &filter, "filter", "topic filter", kRequired},
-            {"qos", &qos, "--qos", "0, 1 or 2", !kRequired, {}, {0, 2}}};
+            {"filter", as_string(&filter), "filter", "topic filter", kRequired},
+            {"qos", between(&qos, 0, 2), "--qos", "0, 1 or 2"}};
   }
   Status check() const {
-    const bool fits = !filter.empty() && codec::is_utf8(filter) && qos <= 2;
-    return fits ? Status() : Error{"invalid topic filter or QoS"};
+    const bool fits = !filter.empty() && codec::is_utf8(filter);
+    return fits ? Status() : Error{"invalid topic filter"};
   }
 };
 
@@ -415,7 +418,7 @@ struct UnsubscribeClient {
   Parameters parameters() {
     return {tenant_parameter(name.tenant),
             id_parameter(name.id),
-            {"filter", &filter, "filter", "topic filter, as subscribed", kRequired}};
+            {"filter", as_string(&filter), "filter", "topic filter, as subscribed", kRequired}};
   }
 };
 
@@ -430,10 +433,10 @@ struct OpenClient {
   std::uint64_t subscription_id = 0;  ///< subscription identifier for the queued messages; 0: none
 
   Parameters parameters() {
-    return {{"tenant", &tenant},
-            {"user", &user},
-            {"queue", &queue},
-            {"subscription_id", &subscription_id}};
+    return {{"tenant", as_name(&tenant)},
+            {"user", as_string(&user)},
+            {"queue", as_string(&queue)},
+            {"subscription_id", any_number(&subscription_id)}};
   }
 };
 

@@ -70,7 +70,7 @@ struct ListSessions {
 
   Parameters parameters() {
     return {{"node", &node, "[node]", "the node to inspect; defaults to this node"},
-            {"after", &after, "--after", "state of the previous page's last actor"},
+            {"after", as_cursor(&after), "--after", "state of the previous page's last actor"},
             limit_parameter(limit)};
   }
   void merge(Actors& whole, Actors& part) const {
@@ -90,7 +90,8 @@ struct SetFailPoints {
   std::string points;
 
   Parameters parameters() {
-    return {{"points", &points, "[points]", "faults such as sync_ms 200; omit them to clear all"}};
+    return {{"points", as_name(&points), "[points]",
+             "faults such as sync_ms 200; omit them to clear all"}};
   }
 };
 

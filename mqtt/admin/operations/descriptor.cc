@@ -76,7 +76,8 @@ void add_consent(Consent& consent, PlannedBy planner, Parameters& all) {
   if (planner == PlannedBy::nobody) return;
   if (planner != PlannedBy::itself) {
     all.push_back({"dry_run", &consent.dry_run, "--dry-run", "only show what it would do"});
-    all.push_back({"plan", &consent.plan, {}, "a dry run's `id`: refuse if that plan has changed"});
+    all.push_back(
+        {"plan", as_word(&consent.plan), {}, "a dry run's `id`: refuse if that plan has changed"});
   }
   all.push_back({"yes", &consent.yes, "--yes", "do not ask, even if it loses something"});
 }
@@ -113,13 +114,30 @@ FieldRef Parameter::field() const {
   return field;
 }
 
+Status check_bounds(const Parameters& parameters) {
+  for (const Parameter& one : parameters) {
+    const auto must = [&one](const std::string& what, std::uint64_t bound, const char* unit = "") {
+      return Error{one.name + (" must " + what) + " " + std::to_string(bound) + unit};
+    };
+    const FieldRef field = one.field();
+    const BoundedField::Bounds& bounds = one.value.bounds;
+    if (field.kind == FieldRef::Kind::number) {
+      if (field.number() > bounds.most) return must("be at most", bounds.most);
+      if (field.number() < bounds.least) return must("be at least", bounds.least);
+    }
+    if (field.items().size() > bounds.most) return must("have at most", bounds.most, " items");
+    if (bytes_in(field) > bounds.bytes) return must("have at most", bounds.bytes, " bytes");
+  }
+  return {};
+}
+
 Parameter tenant_parameter(std::string& tenant, std::string_view word) {
   const char* const help = "name of a tenant; \"default\" if absent";
-  return {"tenant", &tenant, word, help, !kRequired, auth::kDefaultTenant};
+  return {"tenant", as_name(&tenant), word, help, !kRequired, auth::kDefaultTenant};
 }
 
 Parameter limit_parameter(std::uint64_t& limit) {
-  return {"limit", &limit, "--limit", "rows to show, up to 1000", !kRequired, {}, {1, 1000}};
+  return {"limit", between(&limit, 0, kRowsMax), "--limit", "rows to show, up to 1000"};
 }
 
 const std::vector<Descriptor>& descriptors() {
@@ -155,7 +173,9 @@ bool is_dry_run(const Question& question) {
 
 Status prepare(Question& question) {
   const Descriptor& descriptor = descriptor_of(question);
-  for (const Parameter& one : descriptor.parameters(question)) {
+  const Parameters all = descriptor.parameters(question);
+  if (const Status fits = check_bounds(all); !fits) return fits;
+  for (const Parameter& one : all) {
     auto* const* text = std::get_if<std::string*>(&one.value);
     if (text == nullptr) continue;
     if ((*text)->empty()) **text = one.if_empty;

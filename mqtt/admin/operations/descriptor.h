@@ -67,8 +67,8 @@ const Descriptor* find_descriptor(std::string_view name);
 /// True if the command is only to tell what it would do.
 bool is_dry_run(const Question& question);
 
-/// Gives empty parameters their defaults (Parameter::if_empty), and validates the question. The
-/// error is worded for the operator.
+/// Gives empty parameters their defaults (Parameter::if_empty), and validates the question,
+/// its bounds first. The error is worded for the operator.
 Status prepare(Question& question);
 
 }  // namespace skald::admin

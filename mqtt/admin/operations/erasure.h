@@ -43,28 +43,23 @@ struct EraseData : BulkDeletion {
   std::vector<std::string> filters{};
 
   Parameters parameters() {
-    return {{"tenant", &tenant, "--tenant", "name of a tenant; \"default\" if absent"},
-            {"clients", &clients, "--client",
+    return {{"tenant", as_name(&tenant), "--tenant", "name of a tenant; \"default\" if absent"},
+            {"clients", list_up_to(&clients, 32 << 10, 32 << 10), "--client",
              "a client id: its session, receipts, and what it has published"},
-            {"user", &user, "--user",
+            {"user", as_string(&user), "--user",
              "USER or TENANT/USER: its sessions, and the few messages that name their user"},
-            {"filters", &filters, "--filter", "all messages of this topic filter, also in streams"},
+            {"filters", list_up_to(&filters, 100, 128 << 10), "--filter",
+             "all messages of this topic filter, also in streams"},
             dry_run_parameter()};
   }
   Status check() {
-    constexpr std::size_t kFiltersMax = 100;
-    constexpr std::size_t kClientsBytesMax = 32 << 10;  // each step of the search carries them all
     if (clients.empty() && user.empty() && filters.empty())
       return Error{"name a client, a user or a filter"};
-    if (filters.size() > kFiltersMax) return Error{"one command takes up to 100 filters"};
     for (const std::string& one : filters) {
       if (const std::string problem = config::filter_problem(one); !problem.empty())
         return Error{"the filter " + problem};
     }
     if (std::ranges::count(clients, "") > 0) return Error{"a client id is empty"};
-    std::size_t clients_bytes = 0;
-    for (const std::string& id : clients) clients_bytes += id.size();
-    if (clients_bytes > kClientsBytesMax) return Error{"one command takes 32 KiB of client ids"};
     return take_tenant_from(user);
   }
   static std::string erased_text(const Erased& answer) {
@@ -103,7 +98,10 @@ struct ForgetClients {
   std::vector<std::string> filters{};
 
   Parameters parameters() {
-    return {{"tenant", &tenant}, {"clients", &clients}, {"user", &user}, {"filters", &filters}};
+    return {{"tenant", as_name(&tenant)},
+            {"clients", derived_list(&clients)},
+            {"user", as_string(&user)},
+            {"filters", derived_list(&filters)}};
   }
 };
 

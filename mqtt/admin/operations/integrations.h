@@ -190,13 +190,15 @@ struct SinkCommand {
   std::vector<std::string> with{};
 
   Parameters parameters() {
-    return {{"action", &action, "", "test or skip"},
-            {"name", &name, "[name]", "name of the sink; not needed with `select`"},
-            {"select", &select, "--select", "try this SQL in place of its own"},
-            {"with", &with, "--with", "try KEY=VALUE, such as type=mqtt; repeat the key of a list"},
-            {"topic", &topic, "--topic", "show what a message with this topic would become"},
-            {"payload", &payload, "--payload", "the payload of that message"},
-            {"hex", &hex, "--hex", "the payload is given in hexadecimal digits"}};
+    return {
+        {"action", as_word(&action), "", "test or skip"},
+        {"name", as_name(&name), "[name]", "name of the sink; not needed with `select`"},
+        {"select", as_string(&select), "--select", "try this SQL in place of its own"},
+        {"with", list_up_to(&with, 1024, 64 << 10), "--with",
+         "try KEY=VALUE, such as type=mqtt; repeat the key of a list"},
+        {"topic", as_string(&topic), "--topic", "show what a message with this topic would become"},
+        {"payload", as_data(&payload), "--payload", "the payload of that message"},
+        {"hex", &hex, "--hex", "the payload is given in hexadecimal digits"}};
   }
   Status check() const {
     if (action != "test" && action != "skip")
@@ -220,7 +222,7 @@ struct SkipBlockingMessage {
 
   std::string name;
 
-  Parameters parameters() { return {{"name", &name}}; }
+  Parameters parameters() { return {{"name", as_name(&name)}}; }
 };
 
 inline constexpr Task<ListBridges, ListSinks, SinkCommand, SkipBlockingMessage, BackfillSink,

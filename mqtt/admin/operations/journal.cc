@@ -15,13 +15,13 @@ constexpr const char* kEntryKinds =
 }  // namespace
 
 Parameters ReadJournal::parameters() {
-  return {{"since", &since, "--since",
+  return {{"since", as_word(&since), "--since",
            "an age such as 12h, or a time such as 2026-01-31T22:00:00Z; 24h if absent"},
-          {"until", &until, "--until", "an age or a time; now if absent"},
-          {"kind", &kind, "--kind", kEntryKinds},
+          {"until", as_word(&until), "--until", "an age or a time; now if absent"},
+          {"kind", as_word(&kind), "--kind", kEntryKinds},
           {"newest_first", &newest_first, {}, "begin with the newest entry"},
-          {"after", &after, {}, "`next` of the previous page"},
-          {"limit", &limit, {}, "entries of a page, up to 1000"}};
+          {"after", as_cursor(&after), {}, "`next` of the previous page"},
+          {"limit", between(&limit, 0, kRowsMax), {}, "entries of a page, up to 1000"}};
 }
 
 Status ReadJournal::check() const {
@@ -41,8 +41,9 @@ std::string ReadJournal::view(const JournalPage& answer, const ClusterStatus&) {
 }
 
 Parameters ShowTimeline::parameters() {
-  return {{"since", &since, "--since", "an age such as 12h or 7d, or a time; 1h if absent"},
-          limit_parameter(limit)};
+  return {
+      {"since", as_word(&since), "--since", "an age such as 12h or 7d, or a time; 1h if absent"},
+      limit_parameter(limit)};
 }
 
 std::string ShowTimeline::view(const Timeline& answer, const ClusterStatus&) {

@@ -30,7 +30,8 @@ struct SetLogLevel {
   std::string level;
 
   Parameters parameters() {
-    return {{"level", &level, "level", "error, warning, notice, info or debug", kRequired}};
+    return {
+        {"level", as_word(&level), "level", "error, warning, notice, info or debug", kRequired}};
   }
 };
 
@@ -62,13 +63,8 @@ struct DrainNode {
   Parameters parameters() {
     return {{"node", &node, "node", "the node", kRequired},
             {"on", &on, {}, "false ends the drain"},
-            {"rate",
-             &rate,
-             "--rate",
-             "clients to disconnect per second, up to 100000; 0 keeps the connected ones",
-             !kRequired,
-             {},
-             {0, 100'000}}};
+            {"rate", between(&rate, 0, 100'000), "--rate",
+             "clients to disconnect per second, up to 100000; 0 keeps the connected ones"}};
   }
 };
 
@@ -99,7 +95,7 @@ struct RaiseLevel {
   std::uint64_t to = 0;
 
   Parameters parameters() {
-    return {{"to", &to, "[to]", "the new level; raising it cannot be undone"}};
+    return {{"to", any_number(&to), "[to]", "the new level; raising it cannot be undone"}};
   }
 };
 
@@ -148,7 +144,9 @@ struct MoveClients {
   std::uint64_t count = 0;
   std::string to{};  ///< the Server Reference sent to the clients; empty: none
 
-  Parameters parameters() { return {{"node", &node}, {"count", &count}, {"to", &to}}; }
+  Parameters parameters() {
+    return {{"node", &node}, {"count", any_number(&count)}, {"to", as_name(&to)}};
+  }
   Status check() const {
     const bool fits = to.empty() || config::parse_endpoint(to, 1);
     return fits ? Status() : Status(Error{"`to` must be a host, or host:port"});

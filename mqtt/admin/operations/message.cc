@@ -27,15 +27,11 @@ Status decode_base64(const char* name, std::string& text) {
 }
 
 Status check_properties(const Message& message) {
-  if (message.message_expiry_s > UINT32_MAX) return Error{"message_expiry_s is above 4294967295"};
-  if (!is_property_text(message.content_type))
-    return Error{"content_type must be text of at most 65535 bytes"};
-  if (message.response_topic.size() > UINT16_MAX || !codec::is_topic_name(message.response_topic))
+  if (!codec::is_mqtt_string(message.content_type)) return Error{"content_type must be text"};
+  if (!codec::is_topic_name(message.response_topic))
     return Error{"response_topic must be a topic name, without wildcards"};
   if (message.correlation_data.size() > UINT16_MAX)
     return Error{"correlation_data has more than 65535 bytes"};
-  if (message.user_properties.size() > codec::kUserPropertiesMax)
-    return Error{"user_properties has more than 1024 entries"};
   for (const UserProperty& one : message.user_properties) {
     if (!is_property_text(one.name) || !is_property_text(one.value))
       return Error{"each name and value in user_properties must be text of at most 65535 bytes"};
@@ -64,26 +60,29 @@ std::string failure_of(const Outcome& outcome) {
 Parameters Message::parameters() {
   return {
       topic_parameter(topic),
-      {"payload", &payload, "payload", "text"},
-      {"qos", &qos, "--qos", "0, 1 or 2", !kRequired, {}, {0, 2}},
+      {"payload", as_data(&payload), "payload", "text"},
+      {"qos", between(&qos, 0, 2), "--qos", "0, 1 or 2"},
       {"retain", &retain, "--retain", "retain the message for later subscribers"},
       {"payload_is_utf8", &payload_is_utf8, "--utf8", "tell receivers that the payload is text"},
-      {"encoding", &encoding, "--encoding", "of payload and correlation data: text or base64"},
-      {"message_expiry_s", &message_expiry_s, "--message-expiry-s",
+      {"encoding", as_word(&encoding), "--encoding",
+       "of payload and correlation data: text or base64"},
+      {"message_expiry_s", any_32_bits(&message_expiry_s), "--message-expiry-s",
        "seconds after which it is no longer delivered; 0: never"},
-      {"content_type", &content_type, "--content-type", "such as application/json"},
-      {"response_topic", &response_topic, "--response-topic", "the topic for an answer"},
+      {"content_type", as_string(&content_type), "--content-type", "such as application/json"},
+      {"response_topic", as_string(&response_topic), "--response-topic", "the topic for an answer"},
       {.name = "correlation_data",
-       .value = &correlation_data,
+       .value = text_up_to(&correlation_data, UINT16_MAX / 3 * 4),
        .word = "--correlation-data",
        .help = "for the receiver to repeat in its answer",
        .is_secret = true},
-      {"user_properties", &user_properties, "--user-property", "names and values, in order"}};
+      {"user_properties", list_up_to(&user_properties, codec::kUserPropertiesMax, kDataBytes),
+       "--user-property", "names and values, in order"}};
 }
 
 Status Message::check() {
-  if (topic::check_name(topic) != topic::Refusal::none || !codec::is_topic_name(topic) || qos > 2)
-    return Error{"invalid topic name or QoS"};
+  if (const Status fits = check_bounds(parameters()); !fits) return fits;  // for those of a batch
+  if (topic::check_name(topic) != topic::Refusal::none || !codec::is_topic_name(topic))
+    return Error{"invalid topic name"};
   if (encoding == "base64") {
     if (Status done = decode_base64("payload", payload); !done) return done;
     if (Status done = decode_base64("correlation_data", correlation_data); !done) return done;

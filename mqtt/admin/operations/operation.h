@@ -4,7 +4,7 @@
 // It has `static constexpr OperationInfo kInfo`, and those of the following that it needs:
 //
 //   using Answer = A;          the record (record.h) that answers it, unless that is Done
-//   Parameters parameters();   one Parameter for each field
+//   Parameters parameters();   one Parameter for each field, with its greatest size (bounds.h)
 //   Status check();            validates it on the node before any actor gets it; may set fields
 //   Status confine(const std::string& tenant);                 see Confinement::by_function
 //   void merge(A& whole, A& part) const;
@@ -27,40 +27,35 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
-#include <variant>
 #include <vector>
 
 #include "config/api_token.h"
+#include "mqtt/admin/operations/bounds.h"
 #include "mqtt/admin/operations/question.h"
 #include "mqtt/admin/operations/rows.h"
 
 namespace skald::admin {
 
-struct Message;
-struct UserProperty;
-
 /// A field of a question.
 struct Parameter {
   const char* name;  ///< used in the HTTP API and between nodes
-  std::variant<std::string*, std::uint64_t*, bool*, NodeId*, RangeId*, std::vector<Message>*,
-               std::vector<UserProperty>*, std::vector<std::string>*>
-      value{};
+  BoundedField value;
   /// The command-line syntax: "topic" is required, "[filter]" is optional, "--limit" is an option.
   /// Empty: not on the command line.
   std::string_view word{};
   const char* help = "";
   bool required = false;        ///< required in the HTTP API
   std::string_view if_empty{};  ///< the default that the node uses for an empty value
-  /// The minimum and maximum that the command line accepts. If unset, it accepts any number.
-  std::pair<int, int> between{};
-  bool is_client = false;  ///< the value is a client id, which the console can complete
-  bool is_secret = false;  ///< the value is hidden in the audit log
+  bool is_client = false;       ///< the value is a client id, which the console can complete
+  bool is_secret = false;       ///< the value is hidden in the audit log
 
   FieldRef field() const;  ///< the value, under its name
 };
 using Parameters = std::vector<Parameter>;
 inline constexpr bool kRequired = true;
+
+/// The error names the first parameter that is beyond its bounds, and that bound.
+Status check_bounds(const Parameters& parameters);
 
 /// Parameters that several questions have.
 Parameter tenant_parameter(std::string& tenant, std::string_view word = "--tenant");
@@ -146,8 +141,9 @@ struct NamePage {
   std::uint64_t limit = kRowsUsual;
 
   Parameters parameters() {
-    return {{"prefix", &prefix, "[prefix]", "beginning of the name"},
-            {"after", &after, "--after", "last name of the previous page; for bans, its `next`"},
+    return {{"prefix", as_string(&prefix), "[prefix]", "beginning of the name"},
+            {"after", as_cursor(&after), "--after",
+             "last name of the previous page; for bans, its `next`"},
             limit_parameter(limit)};
   }
 };
@@ -155,7 +151,7 @@ struct NamePage {
 struct Named {
   std::string name{};
 
-  Parameters parameters() { return {{"name", &name, "name", "its name", kRequired}}; }
+  Parameters parameters() { return {{"name", as_string(&name), "name", "its name", kRequired}}; }
 };
 
 /// The same for users and tenants, whose deletion leaves a record that refuses the name.

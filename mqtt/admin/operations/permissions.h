@@ -43,7 +43,7 @@ struct ListDenials {
   std::uint64_t limit = kRowsUsual;
 
   Parameters parameters() {
-    return {{"tenant", &tenant, "--tenant", "only this tenant"}, limit_parameter(limit)};
+    return {{"tenant", as_name(&tenant), "--tenant", "only this tenant"}, limit_parameter(limit)};
   }
   void merge(Denials& whole, Denials& part) const {
     whole.more |= join(whole.denials, part.denials, &DenialInfo::ago_ms, rows_of(limit));
@@ -87,13 +87,15 @@ struct ExplainPermission {
   std::uint64_t port = 0;
 
   Parameters parameters() {
-    return {
-        {"name", &name, "user", "USER or TENANT/USER; - for an anonymous client", kRequired},
-        {"action", &action, "action", "publish, subscribe or receive", kRequired},
-        {"topic", &topic, "topic", "a topic, or the filter of a subscription", kRequired},
-        {"client_id", &client_id, "--client-id", "its client id; if absent, one that it may use"},
-        {"by", &by, "--by", "how it logs in: password, certificate, token or service"},
-        {"port", &port, "--listener", "the port of its listener"}};
+    return {{"name", as_string(&name), "user", "USER or TENANT/USER; - for an anonymous client",
+             kRequired},
+            {"action", as_word(&action), "action", "publish, subscribe or receive", kRequired},
+            {"topic", as_string(&topic), "topic", "a topic, or the filter of a subscription",
+             kRequired},
+            {"client_id", as_string(&client_id), "--client-id",
+             "its client id; if absent, one that it may use"},
+            {"by", as_word(&by), "--by", "how it logs in: password, certificate, token or service"},
+            {"port", between(&port, 0, UINT16_MAX), "--listener", "the port of its listener"}};
   }
   /// Requires: check() has passed.
   auth::Action kind() const {

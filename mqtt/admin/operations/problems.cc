@@ -30,8 +30,8 @@ std::string listed_text(problem::Threshold threshold) {
 }  // namespace
 
 Parameters ListProblems::parameters() {
-  return {{"tenant", &tenant, "--tenant", "only those of this tenant"},
-          {"kind", &kind, "--kind", "only those of this kind"},
+  return {{"tenant", as_name(&tenant), "--tenant", "only those of this tenant"},
+          {"kind", as_word(&kind), "--kind", "only those of this kind"},
           limit_parameter(limit)};
 }
 
@@ -121,21 +121,21 @@ std::string ExplainProblem::view(const ProblemKinds& answer, const ClusterStatus
 }
 
 Parameters SomeProblems::parameters() {
-  return {{"kind", &kind, "kind", "its kind, as `problems` shows it", kRequired},
-          {"subject", &subject, "[subject]", "its subject; all of that kind if absent"},
-          {"tenant", &tenant, "--tenant", "its tenant; all if absent"}};
+  return {{"kind", as_word(&kind), "kind", "its kind, as `problems` shows it", kRequired},
+          {"subject", text_up_to(&subject, 256), "[subject]",
+           "its subject; all of that kind if absent"},
+          {"tenant", as_name(&tenant), "--tenant", "its tenant; all if absent"}};
 }
 
 Status SomeProblems::check() const {
-  constexpr std::size_t kSubjectBytes = 256;
   if (!tenant.empty() && !auth::is_tenant_name(tenant)) return Error{"tenant is not a valid name"};
-  if (subject.size() > kSubjectBytes) return Error{"no problem has such a long subject"};
   return check_kind(kind);
 }
 
 Parameters MuteProblem::parameters() {
   Parameters all = SomeProblems::parameters();
-  all.push_back({"for", &duration, "--for", "how long, such as 30m, 12h or 7d; 1h if absent"});
+  all.push_back(
+      {"for", as_word(&duration), "--for", "how long, such as 30m, 12h or 7d; 1h if absent"});
   return all;
 }
 

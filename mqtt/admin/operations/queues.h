@@ -75,7 +75,7 @@ struct QueueInfo {
 };
 
 inline Parameter queue_parameter(std::string& name) {
-  return {"name", &name, "name", "name of a queue, as `queues` lists it", kRequired};
+  return {"name", as_string(&name), "name", "name of a queue, as `queues` lists it", kRequired};
 }
 
 inline std::string queue_title(const QueueInfo& one) {
@@ -139,11 +139,11 @@ struct ListQueues {
   std::uint64_t limit = kRowsUsual;
 
   Parameters parameters() {
-    return {{"tenant", &tenant, "--tenant", "only this tenant"},
-            {"prefix", &prefix, "[prefix]", "beginning of the name"},
-            {"after_tenant", &after_tenant, "--after-tenant",
+    return {{"tenant", as_name(&tenant), "--tenant", "only this tenant"},
+            {"prefix", as_string(&prefix), "[prefix]", "beginning of the name"},
+            {"after_tenant", as_name(&after_tenant), "--after-tenant",
              "tenant of the previous page's last queue; defaults to the listed tenant"},
-            {"after", &after, "--after", "name of the previous page's last queue"},
+            {"after", as_cursor(&after), "--after", "name of the previous page's last queue"},
             limit_parameter(limit)};
   }
   Status check() {
@@ -237,7 +237,7 @@ struct PeekQueue {
     return {tenant_parameter(tenant),
             queue_parameter(name),
             limit_parameter(limit),
-            {"from", &from, "--from", "begin at the message with this number"}};
+            {"from", any_number(&from), "--from", "begin at the message with this number"}};
   }
   void merge(QueueDetail& whole, QueueDetail& part) const {
     if (!part.queue.empty()) whole = std::move(part);
@@ -312,35 +312,33 @@ struct DeclareQueue {
   std::uint64_t prefetch = 0;
 
   Parameters parameters() {
-    return {tenant_parameter(tenant),
-            {"name", &name, "name", "workers subscribe to $share/NAME/FILTER", kRequired},
-            {"filter", &filter, "[filter]",
-             "topic filter; a new queue without one takes dead letters only"},
-            {"ordered", &ordered, "--ordered", "deliver the messages of each topic in order"},
-            {"max_bytes", &max_bytes, "--max-bytes", "size at which it is full, up to 8 GiB"},
-            {"max_age_s", &max_age_s, "--max-age-s", "older messages are dropped; 0: no limit"},
-            {"when_full", &when_full, "--when-full", "refuse, drop_newest or drop_oldest",
-             !kRequired, "refuse"},
-            {"max_deliveries", &max_deliveries, "--max-deliveries",
-             "give up on a message after this many failed deliveries; 0: no limit"},
-            {"dead_letters", &dead_letters, "--dead-letters",
-             "declared queue that receives the messages that are given up"},
-            {"retry_delay_s", &retry_delay_s, "--retry-delay-s",
-             "pause after a failed delivery, which doubles each time; 0: none"},
-            {"ack_timeout_s", &ack_timeout_s, "--ack-timeout-s",
-             "disconnect a worker that does not acknowledge for this long; 0: no limit"},
-            {"prefetch", &prefetch, "--prefetch",
-             "most messages that one worker holds; 0: its window"}};
+    return {
+        tenant_parameter(tenant),
+        {"name", as_string(&name), "name", "workers subscribe to $share/NAME/FILTER", kRequired},
+        {"filter", as_string(&filter), "[filter]",
+         "topic filter; a new queue without one takes dead letters only"},
+        {"ordered", &ordered, "--ordered", "deliver the messages of each topic in order"},
+        {"max_bytes", any_number(&max_bytes), "--max-bytes",
+         "size at which it is full, up to 8 GiB"},
+        {"max_age_s", any_32_bits(&max_age_s), "--max-age-s",
+         "older messages are dropped; 0: no limit"},
+        {"when_full", as_word(&when_full), "--when-full", "refuse, drop_newest or drop_oldest",
+         !kRequired, "refuse"},
+        {"max_deliveries", any_32_bits(&max_deliveries), "--max-deliveries",
+         "give up on a message after this many failed deliveries; 0: no limit"},
+        {"dead_letters", as_string(&dead_letters), "--dead-letters",
+         "declared queue that receives the messages that are given up"},
+        {"retry_delay_s", between(&retry_delay_s, 0, config::kMaxQueueSeconds), "--retry-delay-s",
+         "pause after a failed delivery, which doubles each time; 0: none"},
+        {"ack_timeout_s", between(&ack_timeout_s, 0, config::kMaxQueueSeconds), "--ack-timeout-s",
+         "disconnect a worker that does not acknowledge for this long; 0: no limit"},
+        {"prefetch", between(&prefetch, 0, config::kMaxPrefetch), "--prefetch",
+         "most messages that one worker holds; 0: its window"}};
   }
   Status check() const {
     if (std::ranges::count(config::kWhenFull, when_full) == 0) {
       return Error{"when_full must be refuse, drop_newest or drop_oldest"};
     }
-    if (max_age_s > UINT32_MAX) return Error{"max_age_s must be at most 4294967295"};
-    if (max_deliveries > UINT32_MAX) return Error{"max_deliveries must be at most 4294967295"};
-    if (std::max(retry_delay_s, ack_timeout_s) > config::kMaxQueueSeconds)
-      return Error{"retry_delay_s and ack_timeout_s must be at most 604800"};
-    if (prefetch > config::kMaxPrefetch) return Error{"prefetch must be at most 1024"};
     return {};
   }
 };
@@ -424,7 +422,8 @@ struct OneMessage {
   Parameters parameters() {
     return {tenant_parameter(tenant),
             queue_parameter(name),
-            {"number", &number, "number", "number of the message, as `peek` lists it", kRequired}};
+            {"number", any_number(&number), "number", "number of the message, as `peek` lists it",
+             kRequired}};
   }
 };
 

@@ -18,13 +18,16 @@ inline constexpr Handler kNamedStore{.way = Handler::store, .needs = Handler::op
 /// Returns the parameters that identify the command's range, followed by `others`.
 template <class Command>
 Parameters range_parameters(Command& q, const Parameters& others) {
-  Parameters all = {{"store", &q.store, {}, "dist, inbox or retain", kRequired},
+  Parameters all = {{"store", as_word(&q.store), {}, "dist, inbox or retain", kRequired},
                     {"range", &q.range, "range", "the range", kRequired}};
   if constexpr (requires { q.conf_ver; }) {
-    all.push_back(
-        {"conf_ver", &q.conf_ver, {}, "the range's version, as shown by `status`", kRequired});
+    all.push_back({"conf_ver",
+                   any_number(&q.conf_ver),
+                   {},
+                   "the range's version, as shown by `status`",
+                   kRequired});
     all.push_back({"boundary_ver",
-                   &q.boundary_ver,
+                   any_number(&q.boundary_ver),
                    {},
                    "the range's version, as shown by `status`",
                    kRequired});
@@ -67,7 +70,8 @@ struct SplitRange {
 };
 
 inline Parameter balancer_parameter(std::string& name) {
-  return {"balancer", &name, "name", "name of the balancer, such as inbox.range_split", kRequired};
+  return {"balancer", as_word(&name), "name", "name of the balancer, such as inbox.range_split",
+          kRequired};
 }
 
 struct BalancerInfo {
@@ -145,9 +149,9 @@ struct TuneBalancer {
 
   Parameters parameters() {
     return {balancer_parameter(balancer),
-            {"setting", &setting, "[setting]",
+            {"setting", as_word(&setting), "[setting]",
              "a setting such as max_ranges; omit it to change nothing"},
-            {"value", &value, "[value]", "a number"}};
+            {"value", as_word(&value), "[value]", "a number"}};
   }
 };
 
@@ -164,7 +168,7 @@ struct RecoverRange {
   NodeId node;
 
   Parameters parameters() {
-    return {{"store", &store, {}, "dist, inbox or retain", kRequired},
+    return {{"store", as_word(&store), {}, "dist, inbox or retain", kRequired},
             {"range", &range, {}, "the range", kRequired},
             {"node", &node, {}, "the node with the copy to keep; defaults to this node"}};
   }
@@ -183,9 +187,11 @@ struct SkipEntry {
   std::uint64_t entry = 0;
 
   Parameters parameters() {
-    return range_parameters(
-        *this,
-        {{"entry", &entry, {}, "its index: one more than the range's `applied`", kRequired}});
+    return range_parameters(*this, {{"entry",
+                                     any_number(&entry),
+                                     {},
+                                     "its index: one more than the range's `applied`",
+                                     kRequired}});
   }
 };
 
@@ -259,9 +265,9 @@ struct CopyRange {
 
   Parameters parameters() {
     return range_parameters(*this, {{"node", &node},
-                                    {"copy", &copy},
-                                    {"from", &from},
-                                    {"max_bytes", &max_bytes},
+                                    {"copy", any_number(&copy)},
+                                    {"from", as_data(&from)},
+                                    {"max_bytes", any_number(&max_bytes)},
                                     {"closes", &closes},
                                     {"marks", &marks}});
   }

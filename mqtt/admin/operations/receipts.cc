@@ -13,6 +13,9 @@ namespace skald::admin {
 
 namespace {
 
+/// The topics of any API token fit. Each receipt is matched against all of them.
+constexpr std::uint64_t kTokenTopicsMax = 512, kTokenTopicsBytes = 1024;
+
 /// The state and the reason, by inbox::Receipt::Outcome.
 constexpr std::pair<const char*, const char*> kOutcomeWords[] = {
     {"queued", "the client is offline"},
@@ -49,27 +52,17 @@ Receipts receipts_of(const inbox::ReceiptAnswer& answer, WallTime wall) {
 
 Parameters OneReceipt::of_client() {
   return {tenant_parameter(client.tenant),
-          {"client", &client.id, "client", "client id", kRequired, {}, {}, true}};
+          {"client", as_string(&client.id), "client", "client id", kRequired, {}, true}};
 }
 
 Parameter AwaitedReceipt::wait_parameter() {
-  return {"wait_s",      &wait_s,
-          "--wait",      "seconds to wait for the ack, and for the answer if one was asked for",
-          !kRequired,    {},
-          {0, kMaxWaitS}};
+  return {"wait_s", between(&wait_s, 0, kMaxWaitS), "--wait",
+          "seconds to wait for the ack, and for the answer if one was asked for"};
 }
 
 Status OneReceipt::check() const {
-  if (client.id.empty() || client.id.size() > UINT16_MAX)
-    return Error{"a client id has 1 to 65535 bytes"};
-  if (id.size() > inbox::Receipt::kMaxIdBytes || !codec::is_utf8(id))
-    return Error{"id must be text of at most 128 bytes"};
-  return {};
-}
-
-Status AwaitedReceipt::check() const {
-  return wait_s > kMaxWaitS ? Error{"wait_s must be 10 at most; ask for the receipt to wait longer"}
-                            : OneReceipt::check();
+  if (client.id.empty()) return Error{"a client id has 1 to 65535 bytes"};
+  return codec::is_utf8(id) ? Status() : Error{"id must be text"};
 }
 
 std::string OneReceipt::view(const Receipts& answer, const ClusterStatus&) {
@@ -88,27 +81,29 @@ std::string OneReceipt::view(const Receipts& answer, const ClusterStatus&) {
 }
 
 void DirectMessage::add_parameters(Parameters& all) {
-  all.insert(all.end(),
-             {{"topic", &topic, "topic", "a topic to which the client has subscribed", kRequired},
-              {"payload", &payload, "payload", "text"},
+  all.insert(all.end(), {{"topic", as_string(&topic), "topic",
+                          "a topic to which the client has subscribed", kRequired},
+                         {"payload", as_data(&payload), "payload", "text"},
 
-              {"qos", &qos, "--qos", "1 or 2", !kRequired, {}, {1, 2}},
-              {"expiry_s", &expiry_s, "--expiry-s", "after this time it is not sent any more"},
-              {"response_topic", &response_topic, "--response-topic",
-               "where the client publishes its answer"}});
+                         {"qos", between(&qos, 1, 2), "--qos", "1 or 2, because QoS 0 has no ack"},
+                         {"expiry_s", between(&expiry_s, 1, UINT32_MAX), "--expiry-s",
+                          "after this time it is not sent any more"},
+                         {"response_topic", as_string(&response_topic), "--response-topic",
+                          "where the client publishes its answer"}});
 }
 
 Parameters SendMessage::parameters() {
   Parameters all = of_client();
   add_parameters(all);
-  all.insert(all.end(), {{"id", &id, "--id", "your own name for it; required for many clients"},
+  all.insert(all.end(), {{"id", text_up_to(&id, inbox::Receipt::kMaxIdBytes), "--id",
+                          "your own name for it; required for many clients"},
                          wait_parameter()});
   return all;
 }
 
 Status SendMessage::check() const {
   const Status message = check_message();
-  return message ? AwaitedReceipt::check() : message;
+  return message ? OneReceipt::check() : message;
 }
 
 Status DirectMessage::check_message() const {
@@ -118,21 +113,21 @@ Status DirectMessage::check_message() const {
   if (!is_name(topic)) return Error{"topic must be a topic name, without wildcards"};
   if (!response_topic.empty() && !is_name(response_topic))
     return Error{"response_topic must be a topic name, without wildcards"};
-  if (qos != 1 && qos != 2) return Error{"qos must be 1 or 2, because QoS 0 has no ack"};
-  if (expiry_s == 0 || expiry_s > UINT32_MAX) return Error{"expiry_s must be from 1 to 4294967295"};
   return {};
 }
 
 Parameters ShowReceipt::parameters() {
   Parameters all = of_client();
-  all.insert(all.end(), {{"id", &id, "[id]", "id of the message; the newest ones if absent"},
+  all.insert(all.end(), {{"id", text_up_to(&id, inbox::Receipt::kMaxIdBytes), "[id]",
+                          "id of the message; the newest ones if absent"},
                          wait_parameter()});
   return all;
 }
 
 Parameters CancelMessage::parameters() {
   Parameters all = of_client();
-  all.push_back({"id", &id, "id", "id of the message", kRequired});
+  all.push_back(
+      {"id", text_up_to(&id, inbox::Receipt::kMaxIdBytes), "id", "id of the message", kRequired});
   return all;
 }
 
@@ -152,12 +147,13 @@ void ReceiptSum::count(const std::string& state, std::uint64_t more_clients) {
 
 Parameters ManyReceipts::parameters() {
   return {tenant_parameter(tenant),
-          {"id", &id, "id", "your name for the message", kRequired},
-          {"after", &after, "--after", "last client id of the previous page"}};
+          {"id", text_up_to(&id, inbox::Receipt::kMaxIdBytes), "id", "your name for the message",
+           kRequired},
+          {"after", as_string(&after), "--after", "last client id of the previous page"}};
 }
 
 Status ManyReceipts::check() const {
-  if (id.empty() || id.size() > inbox::Receipt::kMaxIdBytes || !codec::is_utf8(id))
+  if (id.empty() || !codec::is_utf8(id))
     return Error{"a message to many needs an id, of at most 128 bytes of text"};
   return {};
 }
@@ -165,10 +161,14 @@ Status ManyReceipts::check() const {
 Parameters ListReceipts::parameters() {
   Parameters all = ManyReceipts::parameters();
   all.insert(all.end(),
-             {{"prefix", &prefix, "--prefix",
+             {{"prefix", as_string(&prefix), "--prefix",
                "the clients whose ids begin with this, also those without a receipt"},
-              {"state", &state, "--state", "list these, instead of all that are not acknowledged"},
-              {"topics", &topics, {}, "only receipts within these topic filters"},
+              {"state", as_word(&state), "--state",
+               "list these, instead of all that are not acknowledged"},
+              {"topics",
+               list_up_to(&topics, kTokenTopicsMax, kTokenTopicsBytes),
+               {},
+               "only receipts within these topic filters"},
               {"missed", &missed, {}, "with `state`: also list all that a repeat would try again"},
               limit_parameter(limit)});
   return all;
@@ -242,22 +242,16 @@ std::string CommandToMany::view(const SentToMany& answer, const ClusterStatus&) 
 Parameters SendToMany::parameters() {
   Parameters all = ManyReceipts::parameters();
   add_parameters(all);
-  all.insert(all.end(), {{"prefix", &prefix, "--prefix",
-                          "to all clients whose ids begin with this; %c in a topic is the id"},
-                         {"clients", &clients, {}, "or to these client ids"},
-                         {"rate",
-                          &rate,
-                          "--rate",
-                          "at most so many clients a second",
-                          !kRequired,
-                          {},
-                          {1, 100'000}}});
+  all.insert(all.end(),
+             {{"prefix", as_string(&prefix), "--prefix",
+               "to all clients whose ids begin with this; %c in a topic is the id"},
+              {"clients", list_up_to(&clients, 100'000, kDataBytes), {}, "or to these client ids"},
+              {"rate", between(&rate, 1, 100'000), "--rate", "at most so many clients a second"}});
   return all;
 }
 
 Status SendToMany::check() {
   if (prefix.empty() == clients.empty()) return Error{"name either a prefix or a list of clients"};
-  if (rate == 0) return Error{"rate must be at least 1"};
   for (const std::string& one : clients) {
     if (one.empty() || one.size() > UINT16_MAX || !codec::is_mqtt_string(one) ||
         one.starts_with(inbox::kWholeFleet))

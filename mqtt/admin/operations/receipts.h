@@ -68,8 +68,6 @@ struct AwaitedReceipt : OneReceipt {
 
   std::uint64_t wait_s = 0;
 
-  Status check() const;
-
  protected:
   Parameter wait_parameter();
 };

@@ -4,7 +4,7 @@
 // have a Scope, which lists the nodes that did not reply. All other answers show only what the
 // asked node knows.
 //
-// **Pages.** An answer has at most `limit` rows (kRowsMax if `limit` is 0 or above kRowsMax),
+// **Pages.** An answer has at most `limit` rows (kRowsMax if `limit` is 0),
 // sorted by key, and fewer if they are very long.
 // If `more` is set, ask again with `after` set to the last key.
 #pragma once
@@ -96,12 +96,12 @@ void sort_rows(std::vector<Row>& rows, Key key) {
   rows.swap(sorted);
 }
 
-/// The bytes of the texts that are longer than a payload in an answer.
-inline std::size_t long_bytes(const FieldRef& value) {
+/// The bytes of all texts in `value` that are longer than `ignored`.
+inline std::size_t bytes_in(const FieldRef& value, std::size_t ignored = 0) {
   if (value.kind == FieldRef::Kind::text)
-    return value.text().size() > kPayloadShown ? value.text().size() : 0;
+    return value.text().size() > ignored ? value.text().size() : 0;
   std::size_t bytes = 0;
-  for (const FieldRef& item : value.items()) bytes += long_bytes(item);
+  for (const FieldRef& item : value.items()) bytes += bytes_in(item, ignored);
   return bytes;
 }
 
@@ -112,7 +112,7 @@ bool end_page(std::vector<Row>& rows, std::uint64_t limit) {
   if (limit == kNoLimit) return false;
   std::size_t count = 0;
   for (std::size_t bytes = 0; count < rows.size() && count < limit && bytes < kPageBytes;)
-    bytes += long_bytes(rows[count++]);
+    bytes += bytes_in(rows[count++], kPayloadShown);
   const bool has_more = rows.size() > count;
   while (rows.size() > count) rows.pop_back();
   return has_more;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "config/keys.h"
+#include "config/limits.h"
 #include "config/sinks.h"
 
 namespace skald::admin {
@@ -47,28 +48,32 @@ KeyList ListKeys::answer() const {
 
 Parameters DiffSetUp::parameters() {
   return {{.name = "toml",
-           .value = &toml,
+           .value = as_data(&toml),
            .help = "the tables, as in a node's file",
            .required = true,
            .is_secret = true},
-          {"file", &file, "file", "the file's name; on the command line, - is standard input",
-           !kRequired, "toml"},
+          {"file", as_name(&file), "file",
+           "the file's name; on the command line, - is standard input", !kRequired, "toml"},
           {"prune", &prune, "--prune", "delete what the file lacks, of the kinds that it has"}};
 }
 
 Parameters EditDefinition::parameters() {
-  Parameters all{{"name", &id.name, "name", "its name", kRequired}};
+  Parameters all{{"name", as_name(&id.name), "name", "its name", kRequired}};
   if (action > set) return all;
   for (const config::Key* key : config::keys_of(id.kind)) {
     if (names_path(*key)) continue;
-    Parameter& one = all.emplace_back(Parameter{key->name.data()});
     const std::string name(key->name);
-    config::type_name(*key) == "list" ? one.value = &lists[name] : one.value = &texts[name];
+    Parameter& one = all.emplace_back(Parameter{
+        key->name.data(), config::type_name(*key) == "list"
+                              ? list_up_to(&lists[name], config::kMaxBridgeTopics, kDataBytes)
+                              : as_data(&texts[name])});
     one.word = flag_of(*key);
     one.help = key->doc.data();
     one.is_secret = key->secret != config::Secret::no;
   }
-  if (action == set) all.push_back({"unset", &unset, "--unset", "keys that get their defaults"});
+  if (action == set)
+    all.push_back(
+        {"unset", list_up_to(&unset, 256, 8 << 10), "--unset", "keys that get their defaults"});
   return all;
 }
 

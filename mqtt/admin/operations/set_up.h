@@ -59,7 +59,7 @@ struct ListKeys {
   std::string kind;
 
   Parameters parameters() {
-    return {{"kind", &kind, {}, "queue, stream, sink or bridge", kRequired}};
+    return {{"kind", as_word(&kind), {}, "queue, stream, sink or bridge", kRequired}};
   }
   Status check() const;
   /// The keys are the same for all tenants.
@@ -186,7 +186,7 @@ struct CountBehind {
 
   std::uint64_t revision = 0;
 
-  Parameters parameters() { return {{"revision", &revision}}; }
+  Parameters parameters() { return {{"revision", any_number(&revision)}}; }
   void merge(Count& whole, Count& part) const { whole.count += part.count; }
 };
 

@@ -125,11 +125,11 @@ bool unite(std::vector<StreamInfo>& rows, std::uint64_t limit) {
 }
 
 Parameters ListStreams::parameters() {
-  return {{"tenant", &tenant, "--tenant", "only this tenant"},
-          {"prefix", &prefix, "[prefix]", "beginning of the name"},
-          {"after_tenant", &after_tenant, "--after-tenant",
+  return {{"tenant", as_name(&tenant), "--tenant", "only this tenant"},
+          {"prefix", as_name(&prefix), "[prefix]", "beginning of the name"},
+          {"after_tenant", as_name(&after_tenant), "--after-tenant",
            "tenant of the previous page's last stream; defaults to the listed tenant"},
-          {"after", &after, "--after", "name of the previous page's last stream"},
+          {"after", as_name(&after), "--after", "name of the previous page's last stream"},
           limit_parameter(limit)};
 }
 
@@ -170,19 +170,18 @@ Parameters AddStream::parameters() {
   Parameters all = OneStream::parameters();
   all.insert(
       all.end(),
-      {{"filter", &filter, "filter", "the topics that it keeps", kRequired},
-       {"max_bytes", &max_bytes, "--max-bytes", kMaxBytesHelp},
-       {"max_age_s", &max_age_s, "--max-age-s", kMaxAgeHelp},
-       {"replay_rate", &replay_rate, "--replay-rate", kRateHelp},
-       {"partitions", &partitions, "--partitions", "number of its logs, which cannot be changed"},
-       {"key_levels", &key_levels, "--key-levels",
+      {{"filter", as_string(&filter), "filter", "the topics that it keeps", kRequired},
+       {"max_bytes", any_number(&max_bytes), "--max-bytes", kMaxBytesHelp},
+       {"max_age_s", any_32_bits(&max_age_s), "--max-age-s", kMaxAgeHelp},
+       {"replay_rate", any_32_bits(&replay_rate), "--replay-rate", kRateHelp},
+       {"partitions", any_32_bits(&partitions), "--partitions",
+        "number of its logs, which cannot be changed"},
+       {"key_levels", any_32_bits(&key_levels), "--key-levels",
         "levels of a topic that name its device; 0: up to the last +, or one level into the #"}});
   return all;
 }
 
 Status AddStream::check() const {
-  if (std::max({max_age_s, replay_rate, partitions, key_levels}) > UINT32_MAX)
-    return Error{"only max_bytes may exceed 4294967295"};
   const auto fault = config::fault_of(options());
   return fault ? Error{std::string(fault->key) + " " + fault->what} : Status();
 }
@@ -200,10 +199,11 @@ config::StreamOptions AddStream::options() const {
 
 Parameters SetStream::parameters() {
   Parameters all = OneStream::parameters();
-  all.insert(all.end(), {{"max_bytes", &max_bytes, "--max-bytes", kMaxBytesHelp},
-                         {"max_age_s", &max_age_s, "--max-age-s", kMaxAgeHelp},
-                         {"replay_rate", &replay_rate, "--replay-rate", kRateHelp},
-                         {"filter", &filter, "--filter", "the topics that it keeps from now on"}});
+  all.insert(all.end(),
+             {{"max_bytes", as_word(&max_bytes), "--max-bytes", kMaxBytesHelp},
+              {"max_age_s", as_word(&max_age_s), "--max-age-s", kMaxAgeHelp},
+              {"replay_rate", as_word(&replay_rate), "--replay-rate", kRateHelp},
+              {"filter", as_string(&filter), "--filter", "the topics that it keeps from now on"}});
   return all;
 }
 
@@ -265,16 +265,17 @@ std::string lines_of(const History& page, bool with_titles) {
 }
 
 Parameters ShowHistory::parameters() {
-  return {
-      tenant_parameter(tenant),
-      {"filter", &filter, "filter", "a topic, or a topic filter", kRequired},
-      {"since", &since, "--since", "an age such as 90s, 15m, 24h or 7d, or 2026-01-31T12:00:00Z"},
-      {"until", &until, "--until", "likewise; the messages before it"},
-      {"newest_first", &newest_first, "--newest-first", "begin with the newest message"},
-      {"stream", &stream, "--stream", "read this stream, even if it has only a part of the filter"},
-      {"after", &after, "--after", "`next` of the previous page"},
-      limit_parameter(limit),
-      {"format", &format, "--format", "table, jsonl or csv", !kRequired, "table"}};
+  return {tenant_parameter(tenant),
+          {"filter", as_string(&filter), "filter", "a topic, or a topic filter", kRequired},
+          {"since", as_word(&since), "--since",
+           "an age such as 90s, 15m, 24h or 7d, or 2026-01-31T12:00:00Z"},
+          {"until", as_word(&until), "--until", "likewise; the messages before it"},
+          {"newest_first", &newest_first, "--newest-first", "begin with the newest message"},
+          {"stream", as_name(&stream), "--stream",
+           "read this stream, even if it has only a part of the filter"},
+          {"after", as_cursor(&after), "--after", "`next` of the previous page"},
+          limit_parameter(limit),
+          {"format", as_word(&format), "--format", "table, jsonl or csv", !kRequired, "table"}};
 }
 
 Status check_topics_filter(const std::string& filter) {

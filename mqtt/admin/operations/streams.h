@@ -96,7 +96,8 @@ struct OneStream {
   std::string name;
 
   Parameters parameters() {
-    return {tenant_parameter(tenant), {"name", &name, "name", "name of the stream", kRequired}};
+    return {tenant_parameter(tenant),
+            {"name", as_name(&name), "name", "name of the stream", kRequired}};
   }
 };
 

@@ -111,7 +111,7 @@ struct ListLimits {
   std::string tenant;
 
   Parameters parameters() {
-    return {{"tenant", &tenant, "[tenant]",
+    return {{"tenant", as_name(&tenant), "[tenant]",
              "tenant to show; omit it for the limits that are set for any tenant"}};
   }
   static std::string view(const Limits& answer, const ClusterStatus&) {
@@ -138,9 +138,10 @@ struct SetLimit {
   std::string value;
 
   Parameters parameters() {
-    return {tenant_parameter(tenant, "tenant"),
-            {"name", &name, "name", "name of the limit, such as TotalConnections", kRequired},
-            {"value", &value, {}, "a number, or \"true\" or \"false\""}};
+    return {
+        tenant_parameter(tenant, "tenant"),
+        {"name", as_word(&name), "name", "name of the limit, such as TotalConnections", kRequired},
+        {"value", as_word(&value), {}, "a number, or \"true\" or \"false\""}};
   }
   /// Converts a value with a unit into a number.
   Status check() {
@@ -194,8 +195,8 @@ struct ListMeters {
   std::uint64_t limit = kRowsUsual;
 
   Parameters parameters() {
-    return {{"tenant", &tenant, "--tenant", "only this tenant"},
-            {"after", &after, "--after", "last tenant of the previous page"},
+    return {{"tenant", as_name(&tenant), "--tenant", "only this tenant"},
+            {"after", as_name(&after), "--after", "last tenant of the previous page"},
             limit_parameter(limit)};
   }
   void merge(Meters& whole, Meters& part) const {

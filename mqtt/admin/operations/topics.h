@@ -19,7 +19,7 @@
 namespace skald::admin {
 
 inline Parameter topic_parameter(std::string& topic) {
-  return {"topic", &topic, "topic", "topic name, without wildcards", kRequired};
+  return {"topic", as_string(&topic), "topic", "topic name, without wildcards", kRequired};
 }
 
 inline Status check_filter(const std::string& filter) {
@@ -67,11 +67,14 @@ struct PublishBatch {
 
   Parameters parameters() {
     return {tenant_parameter(tenant),
-            {"messages", &messages, {}, "each with the parameters of `publish`", kRequired}};
+            {"messages",
+             list_up_to(&messages, kMessagesMax, kDataBytes),
+             {},
+             "each with the parameters of `publish`",
+             kRequired}};
   }
   Status check() {
-    if (messages.empty() || messages.size() > kMessagesMax)
-      return Error{"a batch has 1 to 1000 messages"};
+    if (messages.empty()) return Error{"a batch has 1 to 1000 messages"};
     for (std::size_t i = 0; i < messages.size(); ++i) {
       if (const Status fits = messages[i].check(); !fits)
         return Error{"messages[" + std::to_string(i) + "]: " + fits.error().message};
@@ -133,9 +136,9 @@ struct ReadTrace {
 
   Parameters parameters() {
     return {tenant_parameter(name.tenant),
-            {"id", &name.id, {}, "client id; any if absent"},
-            {"filter", &filter, {}, "topic filter; all if absent"},
-            {"after", &after, {}, "`next` of the previous answer"}};
+            {"id", as_string(&name.id), {}, "client id; any if absent"},
+            {"filter", as_string(&filter), {}, "topic filter; all if absent"},
+            {"after", as_cursor(&after), {}, "`next` of the previous answer"}};
   }
   Status check() const { return check_filter(filter); }
   /// Do not truncate the merged lines. Each loop has already limited its share and advanced its
@@ -248,10 +251,11 @@ struct ListRetained {
   std::uint64_t limit = kRowsUsual;
 
   Parameters parameters() {
-    return {tenant_parameter(tenant),
-            {"filter", &filter, "[filter]", "topic filter; all if absent", !kRequired, "#"},
-            {"after", &after, "--after", "last topic of the previous page"},
-            limit_parameter(limit)};
+    return {
+        tenant_parameter(tenant),
+        {"filter", as_string(&filter), "[filter]", "topic filter; all if absent", !kRequired, "#"},
+        {"after", as_string(&after), "--after", "last topic of the previous page"},
+        limit_parameter(limit)};
   }
   Status check() const { return check_filter(filter); }
   void merge(Retained& whole, Retained& part) const {
@@ -281,7 +285,8 @@ struct FollowTopic {
   std::string filter;
 
   Parameters parameters() {
-    return {tenant_parameter(tenant), {"filter", &filter, {}, "topic filter", kRequired}};
+    return {tenant_parameter(tenant),
+            {"filter", as_string(&filter), {}, "topic filter", kRequired}};
   }
   Status check() const {
     if (filter.empty()) return Error{"invalid topic filter"};

@@ -91,9 +91,9 @@ std::string busiest_table(const char* title, const std::vector<TrafficInfo>& all
 }  // namespace
 
 Parameters TrafficQuestion::parameters(std::string_view usual_span) {
-  return {{"last", &last, "--last", "the time to look back, such as 20s or 10m; at most 1h",
-           !kRequired, usual_span},
-          {"by", &by, "--by", "the order: messages, bytes or name"},
+  return {{"last", as_word(&last), "--last",
+           "the time to look back, such as 20s or 10m; at most 1h", !kRequired, usual_span},
+          {"by", as_word(&by), "--by", "the order: messages, bytes or name"},
           limit_parameter(limit)};
 }
 
@@ -109,7 +109,7 @@ std::uint64_t TrafficQuestion::span_ms() const { return std::uint64_t{1000} * *s
 
 Parameters ShowBusiest::parameters() {
   Parameters all = TrafficQuestion::parameters("1m");
-  all.push_back({"tenant", &tenant, "--tenant", "only this tenant"});
+  all.push_back({"tenant", as_name(&tenant), "--tenant", "only this tenant"});
   return all;
 }
 
@@ -147,7 +147,8 @@ std::string ShowBusiest::view(const Busiest& answer, const ClusterStatus& status
 Parameters ListTopics::parameters() {
   Parameters all = TrafficQuestion::parameters("10m");
   all.push_back(tenant_parameter(tenant));
-  all.push_back({"prefix", &prefix, "[prefix]", "beginning of the topics, such as sensors/"});
+  all.push_back(
+      {"prefix", as_string(&prefix), "[prefix]", "beginning of the topics, such as sensors/"});
   return all;
 }
 
@@ -172,10 +173,11 @@ std::string ListTopics::view(const RecentTopics& answer, const ClusterStatus& st
 
 Parameters ListLatest::parameters() {
   return {tenant_parameter(tenant),
-          {"filter", &filter, "[filter]", "topic filter", !kRequired, "#"},
-          {"contains", &contains, "--contains", "a part of the topic"},
-          {"client", &client, "--client", "only the messages of this client id"},
-          {"by", &by, "--by", "the order: time (the newest first) or name", !kRequired, "time"},
+          {"filter", as_string(&filter), "[filter]", "topic filter", !kRequired, "#"},
+          {"contains", as_string(&contains), "--contains", "a part of the topic"},
+          {"client", as_string(&client), "--client", "only the messages of this client id"},
+          {"by", as_word(&by), "--by", "the order: time (the newest first) or name", !kRequired,
+           "time"},
           limit_parameter(limit)};
 }
 

@@ -161,12 +161,12 @@ void TryOnTraffic::add(const records::Changes& changes, const records::Table& pr
 }
 
 Parameters TryOnTraffic::parameters() {
-  return {{"keys", &keys},
-          {.name = "values", .value = &values, .is_secret = true},
-          {"subjects", &subjects},
-          {"tenants", &tenants},
-          {"old_filters", &old_filters},
-          {"new_filters", &new_filters}};
+  return {{"keys", derived_list(&keys)},
+          {.name = "values", .value = derived_list(&values), .is_secret = true},
+          {"subjects", derived_list(&subjects)},
+          {"tenants", derived_list(&tenants)},
+          {"old_filters", derived_list(&old_filters)},
+          {"new_filters", derived_list(&new_filters)}};
 }
 
 Status TryOnTraffic::check() const {

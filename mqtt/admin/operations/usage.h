@@ -76,7 +76,7 @@ struct ShowUsage {
   std::uint64_t limit = 5;
 
   Parameters parameters() {
-    return {{"tenant", &tenant, "--tenant", "only this tenant"}, limit_parameter(limit)};
+    return {{"tenant", as_name(&tenant), "--tenant", "only this tenant"}, limit_parameter(limit)};
   }
   bool includes(std::string_view name) const { return tenant.empty() || tenant == name; }
   void merge(RoomUsage& whole, RoomUsage& part) const;

@@ -103,7 +103,7 @@ struct KeepOld {
  protected:
   Parameters with_keep_old(Parameters all) {
     all.push_back(
-        {"keep_old", &keep_old, "--keep-old",
+        {"keep_old", as_word(&keep_old), "--keep-old",
          "the old secret stays valid until the new one is used, at most this long, such as 30d"});
     all.push_back({"until_end", &until_end, "--until-end",
                    "with --keep-old: for all that time, because several clients share the user"});
@@ -127,18 +127,19 @@ struct UserFields {
   bool access_token = false;
 
   Parameters parameters() {
-    return {
-        {"name", &name, "name", "login name: USER or TENANT/USER", kRequired},
-        secret_parameter({"password", &password, {}, "a password, which the node hashes"}),
-        secret_parameter({"hash", &hash, {}, "a password hash from `skald passwd`"}),
-        {"generate", &generate, "--generate", "make a secret; the default for a new user"},
-        {"roles", &roles, "--roles", "comma-separated roles; all and none are built in, - is none"},
-        {"client_id", &client_id, "--client-id",
-         "the only client id that the user may use; - for any"},
-        {"certificate", &certificate, "--certificate",
-         "log in by this certificate: in PEM, or its SHA-256"},
-        {"access_token", &access_token, "--access-token",
-         "make a secret that the client sends as its user name"}};
+    return {{"name", as_string(&name), "name", "login name: USER or TENANT/USER", kRequired},
+            secret_parameter(
+                {"password", as_string(&password), {}, "a password, which the node hashes"}),
+            secret_parameter({"hash", as_string(&hash), {}, "a password hash from `skald passwd`"}),
+            {"generate", &generate, "--generate", "make a secret; the default for a new user"},
+            {"roles", as_name(&roles), "--roles",
+             "comma-separated roles; all and none are built in, - is none"},
+            {"client_id", as_string(&client_id), "--client-id",
+             "the only client id that the user may use; - for any"},
+            {"certificate", as_string(&certificate), "--certificate",
+             "log in by this certificate: in PEM, or its SHA-256"},
+            {"access_token", &access_token, "--access-token",
+             "make a secret that the client sends as its user name"}};
   }
   Status check() const {
     if (int{!password.empty()} + int{!hash.empty()} + int{generate} + int{!certificate.empty()} +
@@ -224,15 +225,15 @@ struct ImportUsers : KeepOld {
   Parameters parameters() {
     return with_keep_old(
         {secret_parameter({"lines",
-                           &lines,
+                           as_data(&lines),
                            {},
                            "one user a line: NAME:HASH, or a JSON object with "
                            "name, hash, certificate, access_token, roles, client_id and disabled",
                            kRequired}),
-         {"roles", &roles, "--roles", "roles for users whose lines name none"},
+         {"roles", as_name(&roles), "--roles", "roles for users whose lines name none"},
          {"generate", &generate, "--generate",
           "each name gets a secret; it must be new, or with --keep-old exist"},
-         {"first_line", &first_line, {}, "the number of the first line, for errors"}});
+         {"first_line", any_number(&first_line), {}, "the number of the first line, for errors"}});
   }
   Status check() const { return check_keep_old(); }
   static constexpr auto view = saved_text;
@@ -251,7 +252,7 @@ struct FindUsersInUse {
 
   std::vector<std::string> users{};  ///< as "tenant/user"
 
-  Parameters parameters() { return {{"users", &users}}; }
+  Parameters parameters() { return {{"users", derived_list(&users)}}; }
   void merge(UsersInUse& whole, UsersInUse& part) const {
     part.users.insert(part.users.end(), whole.users.begin(), whole.users.end());
     std::ranges::sort(part.users);
@@ -308,8 +309,8 @@ struct SetRole {
 
   Parameters parameters() {
     return {
-        {"name", &name, "name", "its name", kRequired},
-        {"rules", &rules, "rules",
+        {"name", as_string(&name), "name", "its name", kRequired},
+        {"rules", as_string(&rules), "rules",
          "each is \"allow|deny publish|subscribe|all FILTER\"; %u and %c "
          "stand for user and client id. Or \"limit stored-bytes-per-second|delayed-messages N\"",
          kRequired}};
@@ -376,13 +377,15 @@ struct AddToken : TokenFields {
   std::string expires{};
 
   Parameters parameters() {
-    return {{"name", &name, "name", "the token's user or purpose, shown in the log", kRequired},
-            {"role", &role, "--role", "read (if absent), watch, operate, publish or send",
-             !kRequired, "read"},
-            {"tenant", &tenant, "--tenant", "confine the token to this tenant"},
-            {"topics", &topics, "--topics",
-             "for the roles publish and send: comma-separated topic filters"},
-            {"expires", &expires, "--expires", "time after which it is refused, such as 90d"}};
+    return {
+        {"name", as_string(&name), "name", "the token's user or purpose, shown in the log",
+         kRequired},
+        {"role", as_word(&role), "--role", "read (if absent), watch, operate, publish or send",
+         !kRequired, "read"},
+        {"tenant", as_name(&tenant), "--tenant", "confine the token to this tenant"},
+        {"topics", as_string(&topics), "--topics",
+         "for the roles publish and send: comma-separated topic filters"},
+        {"expires", as_word(&expires), "--expires", "time after which it is refused, such as 90d"}};
   }
   static constexpr auto view = saved_text;
 };
@@ -394,8 +397,9 @@ struct ChangeToken : TokenFields {
                                        .handler = {Handler::records}};
 
   Parameters parameters() {
-    return {{"name", &name, "name", "its name", kRequired},
-            {"role", &role, "role", "read, watch, operate, publish, send or disabled", kRequired}};
+    return {{"name", as_string(&name), "name", "its name", kRequired},
+            {"role", as_word(&role), "role", "read, watch, operate, publish, send or disabled",
+             kRequired}};
   }
 };
 
@@ -453,9 +457,11 @@ struct Unban {
   std::string tenant;
 
   Parameters parameters() {
-    return {{"kind", &kind, "kind", "client, user or address", kRequired},
-            {"name", &name, "name", "a client id, a user, an address or a network", kRequired},
-            {"tenant", &tenant, "--tenant", "tenant of the client or user; \"default\" if absent"}};
+    return {{"kind", as_word(&kind), "kind", "client, user or address", kRequired},
+            {"name", as_string(&name), "name", "a client id, a user, an address or a network",
+             kRequired},
+            {"tenant", as_name(&tenant), "--tenant",
+             "tenant of the client or user; \"default\" if absent"}};
   }
 };
 
@@ -473,14 +479,11 @@ struct Ban : Unban {
 
   Parameters parameters() {
     Parameters all = Unban::parameters();
-    all.push_back(
-        {"seconds", &seconds, "--seconds", "duration of the ban; permanent if absent or 0"});
-    all.push_back(
-        {"reason", &reason, "--reason", "a note for operators; the client does not see it"});
+    all.push_back({"seconds", any_32_bits(&seconds), "--seconds",
+                   "duration of the ban; permanent if absent or 0"});
+    all.push_back({"reason", as_name(&reason), "--reason",
+                   "a note for operators; the client does not see it"});
     return all;
-  }
-  Status check() const {
-    return seconds > UINT32_MAX ? Error{"seconds must be at most 4294967295"} : Status();
   }
 };
 

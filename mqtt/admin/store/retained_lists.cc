@@ -62,7 +62,7 @@ Retained RetainedLists::take_rows(List& list) {
     row.qos = static_cast<std::uint64_t>((*entry)->info().qos);
     row.bytes = entry->payload_bytes();
     if (list.long_bytes >= kPageBytes) list.page.clear();
-    list.long_bytes += long_bytes(row);
+    list.long_bytes += bytes_in(row, kPayloadShown);
   }
   return found;
 }

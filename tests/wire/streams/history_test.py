@@ -54,7 +54,7 @@ def test_a_chart_refuses_huge_parameters():
         check("s/1 a " in ctl(data, "chart", "s/1", "--by", "," * 1022 + "id"), "the longest")
         for name, size in (("by", 120_000), ("by", 1025), ("field", 201)):
             said = ctl(data, "chart", "s/1", f"--{name}", "," * size, fails=True)
-            check(f"{name} must not exceed" in said, said)
+            check(f"{name} must have at most" in said, said)
 
 
 if __name__ == "__main__":
