@@ -237,7 +237,8 @@ ApiHandler::Reply ApiHandler::token_of(const Request& request) const {
     if (is_from_other_site(request))
       return now(error_response(403, "forbidden", "a page of another site has sent this"));
     const std::string hash = hash_of(signed_token);
-    const auth::LoginAnswer answer = logins_.check(signed_token, hash, now_ms_, wall_ms_);
+    const auth::LoginAnswer answer =
+        logins_.check(signed_token, hash, request.from, now_ms_, wall_ms_);
     if (answer.result == auth::ServiceResult::failed)
       return now(error_response(503, "busy", answer.why));
     if (answer.result != auth::ServiceResult::allow) return now(unauthorized(answer.why));

@@ -63,7 +63,7 @@ void post(AuthenticatorState& state, http::Client::Request request) {
 
 void ask_about_login(Authenticator* self, NodeState& node, auth::Login login) {
   std::string question = login.question;
-  std::string tenant = login.tenant;
+  std::string tenant = login.tenant, source = auth::network_of(login.address);
   auto done = [authenticator = caf::actor_cast<caf::actor>(self), &node,
                null_is_absent = self->state.options.http_null_is_absent,
                login = std::move(login)](const http::Client::Response& response) {
@@ -73,7 +73,7 @@ void ask_about_login(Authenticator* self, NodeState& node, auth::Login login) {
     send_to(authenticator, LoginResponse{login, answer});
   };
   post(self->state, {http::Client::Kind::login, self->state.options.http_url, std::move(question),
-                     std::move(done), std::move(tenant)});
+                     std::move(done), std::move(tenant), std::move(source)});
 }
 
 void ask_about_rights(Authenticator* self, NodeState& node, const ServiceQuestion& question) {
@@ -87,7 +87,7 @@ void ask_about_rights(Authenticator* self, NodeState& node, const ServiceQuestio
   };
   post(self->state,
        {question.use.renewal ? Kind::renewal : Kind::packet, self->state.options.http_rights_url,
-        question.body, std::move(done), question.tenant});
+        question.body, std::move(done), question.tenant, question.source});
 }
 
 /// Hands waiting logins to the hashers and the HTTP service, and sends verdicts to the loops.

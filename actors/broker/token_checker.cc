@@ -68,12 +68,13 @@ void send_verdict(TokenCheckerActor* self, const TokenCheck& wanted,
 void queue_token(TokenCheckerActor* self, NodeState& node, const TokenCheck& wanted,
                  const caf::actor_addr& requester) {
   auto& waiting = self->state.waiting;
-  if (!waiting.has_room(wanted.tenant)) {
+  const bool was_idle = waiting.size() == 0;
+  for (const auto& [refused, loop] :
+       waiting.push(wanted.tenant, wanted.source, wanted.token.size(), {wanted, requester})) {
     ++node.auth_counters.refused_busy;
-    return send_verdict(self, wanted, requester, kTokensBusy);
+    send_verdict(self, refused, loop, kTokensBusy);
   }
-  if (waiting.size() == 0) send_from(*self, self, CheckNextToken{});
-  waiting.push(wanted.tenant, wanted.token.size(), {wanted, requester});
+  if (was_idle && waiting.size() > 0) send_from(*self, self, CheckNextToken{});
 }
 
 void check_next_token(TokenCheckerActor* self, NodeState& node) {
@@ -81,7 +82,7 @@ void check_next_token(TokenCheckerActor* self, NodeState& node) {
   const auto [wanted, requester] = waiting.start().value();
   waiting.finished(wanted.tenant);
   if (waiting.size() > 0) send_from(*self, self, CheckNextToken{});
-  node.auth_counters.token_bytes = waiting.waiting().held();
+  node.auth_counters.token_bytes = waiting.waiting_bytes();
   AuthCounters& counters = node.auth_counters;
   const std::uint64_t now_ms = node.clock.now_ms();
   auth::LoginAnswer answer = kTokensBusy;

@@ -131,9 +131,10 @@ void Client::take_news() {
   for (Waiting& one : news) {
     if (answer_from_memory(one.request)) continue;
     tenant::FairQueue<Waiting>& queue = waiting_[index_of(one.request.kind)];
-    const std::string tenant = one.request.tenant;
+    const std::string tenant = one.request.tenant, source = one.request.source;
     const std::size_t bytes = one.request.body.size();
-    queue.has_room(tenant) ? queue.push(tenant, bytes, std::move(one)) : refuse(one.request);
+    for (const Waiting& gone : queue.push(tenant, source, bytes, std::move(one)))
+      refuse(gone.request);
   }
 }
 
@@ -227,7 +228,8 @@ bool Client::finish_some() {
     const Request& request = exchange->request;
     waiting_[index_of(request.kind)].finished(request.tenant);
     if (status == 200 || status == 204) {
-      memory_.add(request.url, request.body, status, exchange->answer, now_ms());
+      memory_.add(request.url, request.body, status, exchange->answer, now_ms(), request.tenant,
+                  request.source);
     }
     request.done({status, exchange->answer, std::uint64_t{options_.remember_s} * 1000,
                   curl_easy_strerror(result)});

@@ -65,6 +65,7 @@ class Client {
     std::string body;  // the JSON to POST; if empty, the request is a GET
     Done done;
     std::string tenant{};  // empty: not known
+    std::string source{};  // within the tenant: the user or address that has caused it
   };
 
   static constexpr std::size_t kAnswerMax = 64 * 1024;

@@ -1,11 +1,8 @@
 // An expiring cache of an HTTP service's answers, keyed by a digest of the request.
 //
 // Pure: callers pass the time. Requests contain passwords, so only their HMAC under a per-process
-// key is kept. Memory is bounded by keeping two generations of entries: when the younger one is
-// full, the older one is dropped.
+// key is kept. The owners in the pool are the tenant, and the user or address that has asked.
 #pragma once
-
-#include <absl/container/flat_hash_map.h>
 
 #include <cstdint>
 #include <string>
@@ -25,26 +22,23 @@ class AnswerMemory {
  public:
   static constexpr std::size_t kMaxBytes = 16 << 20;
   // The memory that each entry is assumed to need in addition to the answer's body.
-  static constexpr std::size_t kEntryBytes = 100;
+  static constexpr std::size_t kEntryBytes = 3 * tenant::kHolderBytes;
 
   explicit AnswerMemory(std::string key) : digests_(std::move(key), 0) {}
 
   /// Sets how long answers are kept (0: not at all), and forgets all present ones.
   void set_period(std::uint64_t keep_ms);
   void add(std::string_view where, std::string_view question, long status, const std::string& body,
-           std::uint64_t now_ms);
+           std::uint64_t now_ms, std::string_view tenant = {}, std::string_view source = {});
   /// Null if there is no unexpired answer. The pointer is valid until the next call.
   const RememberedAnswer* find(std::string_view where, std::string_view question,
                                std::uint64_t now_ms) const;
 
  private:
-  using Generation = absl::flat_hash_map<LoginMemory::Digest, RememberedAnswer>;
-
   LoginMemory digests_;
   std::uint64_t keep_ms_ = 0;
-  std::size_t bytes_ = 0;  // size of the younger generation
-  Generation young_;
-  Generation old_;
+  tenant::FairPool<LoginMemory::Digest, RememberedAnswer> pool_{tenant::GivesWay::oldest, kMaxBytes,
+                                                                4096};
 };
 
 }  // namespace skald::auth

@@ -22,8 +22,13 @@ constexpr char kWrong = 'w';
 constexpr char kVariants = 'v';
 constexpr std::uint64_t kFirstBlockMs = 1000;
 
-/// The key under which an address is limited: an IPv4 address itself, or the /64 of an IPv6
-/// address, because providers give each customer a whole /64.
+std::string_view tenant_of(std::string_view name) {
+  const std::size_t slash = name.find('/');
+  return slash == std::string_view::npos ? std::string_view{} : name.substr(0, slash);
+}
+
+}  // namespace
+
 std::string network_of(std::string_view address) {
   in6_addr six{};
   if (inet_pton(AF_INET6, std::string(address).c_str(), &six) != 1) return std::string(address);
@@ -33,13 +38,6 @@ std::string network_of(std::string_view address) {
   inet_ntop(AF_INET, bytes + 12, text, sizeof text);
   return text;
 }
-
-std::string_view tenant_of(std::string_view name) {
-  const std::size_t slash = name.find('/');
-  return slash == std::string_view::npos ? std::string_view{} : name.substr(0, slash);
-}
-
-}  // namespace
 
 FailureLimiter::FailureLimiter(const Options& options)
     : options_(options),

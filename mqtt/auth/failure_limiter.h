@@ -30,10 +30,15 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 #include <string_view>
 #include <vector>
 
 namespace skald::auth {
+
+/// The key under which an address is limited: an IPv4 address itself, or the /64 of an IPv6
+/// address, because providers give each customer a whole /64.
+std::string network_of(std::string_view address);
 
 class FailureLimiter {
  public:

@@ -12,9 +12,7 @@ namespace skald::auth {
 
 void LoginMemory::set_period(std::uint64_t keep_ms) {
   keep_ms_ = keep_ms;
-  if (keep_ms != 0) return;
-  young_ = {};
-  old_ = {};
+  if (keep_ms == 0) pool_.clear();
 }
 
 LoginMemory::Digest LoginMemory::digest(std::initializer_list<std::string_view> parts) const {
@@ -32,27 +30,22 @@ LoginMemory::Digest LoginMemory::digest(std::initializer_list<std::string_view> 
   return digest;
 }
 
-void LoginMemory::age(std::uint64_t now_ms) {
-  const std::uint64_t passed = now_ms - std::min(now_ms, since_ms_);
-  if (passed < keep_ms_ / 2 && young_.size() < most_ / 2) return;
-  old_ = passed < keep_ms_ ? std::exchange(young_, {}) : absl::flat_hash_set<Digest>();
-  young_ = {};
-  // If this call comes late, the generation has already begun; otherwise old_ would live too long.
-  since_ms_ = passed < keep_ms_ ? std::min(now_ms, since_ms_ + keep_ms_ / 2) : now_ms;
+void LoginMemory::sweep(std::uint64_t now_ms) {
+  if (now_ms < swept_ms_ + keep_ms_ / 2) return;
+  swept_ms_ = now_ms;
+  pool_.erase_if([&](std::uint64_t used_ms) { return now_ms >= used_ms + keep_ms_; });
 }
 
-void LoginMemory::add(const Digest& digest, std::uint64_t now_ms) {
-  if (keep_ms_ == 0) return;
-  age(now_ms);
-  young_.insert(digest);
+void LoginMemory::add(const Digest& digest, std::string_view tenant, std::uint64_t now_ms) {
+  sweep(now_ms);
+  if (keep_ms_ != 0) pool_.put(digest, {tenant}, now_ms, 1);
 }
 
-bool LoginMemory::has(const Digest& digest, std::uint64_t now_ms) {
-  if (keep_ms_ == 0) return false;
-  age(now_ms);
-  if (young_.contains(digest)) return true;
-  if (!old_.contains(digest)) return false;
-  young_.insert(digest);
+bool LoginMemory::has(const Digest& digest, std::string_view tenant, std::uint64_t now_ms) {
+  sweep(now_ms);
+  const std::uint64_t* const used_ms = pool_.find(digest);
+  if (used_ms == nullptr || now_ms >= *used_ms + keep_ms_) return false;
+  add(digest, tenant, now_ms);
   return true;
 }
 

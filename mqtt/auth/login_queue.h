@@ -1,22 +1,20 @@
 // The queue of logins that wait for password verification.
 //
-// Does no I/O. Each tenant has a FIFO queue, and tenants are served round-robin, so a busy tenant
-// cannot starve the others. A login is postponed behind all others if it has failed before, or if
-// its client has half-closed the connection. On overflow, postponed logins are dropped first. After
-// that, the tenant with the longest queue loses its newest login.
+// Does no I/O. Tenants take turns, and so do the addresses within a tenant, so a flood starves
+// nobody. A login is postponed behind all others if it has failed before, or if its client has
+// half-closed the connection. On overflow, postponed logins are dropped first. After that, the
+// busiest address of the tenant with the most logins loses its newest.
 #pragma once
 
-#include <absl/container/flat_hash_map.h>
-
 #include <cstdint>
-#include <list>
-#include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "mqtt/auth/failure_limiter.h"
 #include "mqtt/auth/password.h"
 #include "mqtt/tenant/budget.h"
+#include "mqtt/tenant/fair_pool.h"
 
 namespace skald::auth {
 
@@ -45,9 +43,8 @@ struct Login {
 
 class LoginQueue {
  public:
-  /// Adds the login. If the queue is full, returns the login that is dropped, which may be `login`
-  /// itself.
-  std::optional<Login> push(Login login, std::size_t max);
+  /// Adds the login. Returns those that are dropped for lack of room, which may include this one.
+  std::vector<Login> push(Login login, std::size_t max);
   /// Returns the next login of a tenant that has room in running().
   std::optional<Login> pop();
   /// The logins that are being checked. The caller keeps this count, if it needs a limit.
@@ -55,23 +52,14 @@ class LoginQueue {
   /// Removes the login from the queue, if it is still there.
   void drop(std::uint64_t id);
   void postpone(std::uint64_t id);
-  std::size_t size() const { return places_.size(); }
+  std::size_t size() const { return prompt_.held() + late_.held(); }
 
  private:
-  using TenantQueue = std::list<Login>;
-  struct Place {
-    bool late = false;
-    TenantQueue::iterator login;
-  };
+  using Pool = tenant::FairPool<std::uint64_t, Login>;  // by id
 
-  Login take(const Place& place);
-
-  // The waiting logins of each tenant. A queue is erased when it becomes empty.
-  std::map<std::string, TenantQueue> tenant_queues_;
-  TenantQueue late_;  // postponed logins
-  absl::flat_hash_map<std::uint64_t, Place> places_;
+  Pool prompt_{tenant::GivesWay::newest, SIZE_MAX};
+  Pool late_{tenant::GivesWay::newest, SIZE_MAX};  // postponed logins
   tenant::Budget running_;
-  std::string last_;  // the tenant that was served last
 };
 
 }  // namespace skald::auth

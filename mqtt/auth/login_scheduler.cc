@@ -56,10 +56,10 @@ bool LoginScheduler::settle(const Login& login, std::uint64_t now_ms) {
   }
   // Not cached here: the HTTP service's answer may change at any time.
   if (!login.question.empty()) return false;
-  if (right_.has(right(login), now_ms) && login.known) {
+  if (right_.has(right(login), login.tenant, now_ms) && login.known) {
     limiter_.succeeded(login.name, login.address, now_ms);
     answer(login, LoginResult::yes);
-  } else if (wrong_.has(wrong(login), now_ms)) {
+  } else if (wrong_.has(wrong(login), login.tenant, now_ms)) {
     refuse(login, now_ms);  // this password has failed before, so do not count it as a new guess
   } else {
     return false;
@@ -103,8 +103,8 @@ void LoginScheduler::take(Login login, std::uint64_t now_ms) {
   const std::size_t max = for_service ? kServiceQueueMax : options_.queue_max;
   if (has_failed && queue.size() >= max) return answer(login, LoginResult::busy);
   const std::uint64_t id = login.id;
-  const std::optional<Login> gives_way = queue.push(std::move(login), max);
-  if (gives_way) answer(*gives_way, LoginResult::busy);
+  for (const Login& gives_way : queue.push(std::move(login), max))
+    answer(gives_way, LoginResult::busy);
   // Retries of a login that has failed before do not count against the usual failure limits. Serve
   // them last, so that they cannot delay other logins.
   if (has_failed) queue.postpone(id);
@@ -163,14 +163,14 @@ void LoginScheduler::compared(const Login& login, PasswordHash::Match match, std
   if (match == PasswordHash::Match::failed) {
     answer(login, LoginResult::unavailable);
   } else if (login.known && match == PasswordHash::Match::yes) {
-    right_.add(right(login), now_ms);
+    right_.add(right(login), login.tenant, now_ms);
     limiter_.succeeded(login.name, login.address, now_ms, &login.fingerprint);
     answer(login, LoginResult::yes);
   } else {
     // Answer first and count the failure afterwards. Otherwise the last permitted attempt would
     // already be reported as `limited`.
     refuse(login, now_ms);
-    wrong_.add(wrong(login), now_ms);
+    wrong_.add(wrong(login), login.tenant, now_ms);
     limiter_.failed(login.name, login.address, now_ms, &login.fingerprint);
   }
 }

@@ -5,6 +5,7 @@
 
 #include "config/base/utf8.h"
 #include "config/keys.h"
+#include "mqtt/auth/failure_limiter.h"
 #include "mqtt/auth/json.h"
 
 namespace skald::auth {
@@ -50,26 +51,33 @@ const char* OperatorLogins::read_person(const std::string& token, const Claims& 
   return "the token gives no role; see [admin] login_role";
 }
 
+bool OperatorLogins::may_check(const std::string& network, std::uint64_t now_ms) {
+  if (std::exchange(second_, now_ms / 1000) != now_ms / 1000) checks_.clear();
+  const std::uint64_t number = ++last_check_;
+  checks_.put(number, {proved_.find(network) ? "proved" : "", network}, number, 1);
+  return checks_.find(number) != nullptr;
+}
+
 LoginAnswer OperatorLogins::check(const std::string& token, const std::string& hash,
-                                  std::uint64_t now_ms, std::uint64_t wall_ms) {
-  if (remembered_.contains(hash)) return {ServiceResult::allow};
-  if (std::exchange(second_, now_ms / 1000) != now_ms / 1000) checks_ = 0;
-  if (++checks_ > kChecksPerSecond) return {ServiceResult::failed, "too many tokens to check"};
+                                  std::string_view address, std::uint64_t now_ms,
+                                  std::uint64_t wall_ms) {
+  if (remembered_.find(hash)) return {ServiceResult::allow};
+  const std::string network = network_of(address);
+  if (!may_check(network, now_ms))
+    return {ServiceResult::failed,
+            "too many tokens to check from this address; try again in a second"};
   const LoginAnswer answer = keys_.check(*rules_, token, now_ms, wall_ms);
   if (answer.result != ServiceResult::allow) return answer;
   config::ApiToken person{.name = {}, .hash = hash, .is_person = true};
   if (const char* why = read_person(token, answer.claims, person))
     return {ServiceResult::deny, why};
-  if (remembered_.size() == kRememberedMax)
-    remembered_.erase(std::ranges::min_element(
-        remembered_, {}, [](const auto& one) { return one.second.expires_s; }));
-  remembered_.emplace(hash, std::move(person));
+  proved_.put(network, {person.tenant, person.name}, true, 1);
+  remembered_.put(hash, {person.tenant, person.name}, person, 1);
   return answer;
 }
 
 const config::ApiToken* OperatorLogins::find(std::string_view hash) const {
-  const auto found = remembered_.find(hash);
-  return found == remembered_.end() ? nullptr : &found->second;
+  return remembered_.find(hash);
 }
 
 }  // namespace skald::auth

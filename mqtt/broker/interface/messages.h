@@ -209,6 +209,7 @@ struct TokenCheck {
   auth::TokenRulesRef rules;
   mqtt::TimeMs until_ms = 0;  // the client's deadline
   std::string tenant{};       // selects the queue to wait in; empty for unknown tenants
+  std::string source{};       // likewise, within the tenant: the client's network
 };
 /// Broker -> authenticator: asks the HTTP service whether a client may use a topic.
 struct ServiceQuestion {
@@ -216,6 +217,7 @@ struct ServiceQuestion {
   std::string body;
   auth::TopicUse use;
   std::string tenant{};
+  std::string source{};  // the user and its network, which take turns within the tenant
 };
 /// Token checker or authenticator -> broker: what a token or the HTTP service says about a login.
 struct LoginVerdict {

@@ -81,7 +81,8 @@ bool LoopAuthority::ask(std::uint64_t token, const codec::Connect& connect,
          .token = *connect.password,
          .rules = directory().tokens(),
          .until_ms = loop_.now_ms + kKeptOutMs,
-         .tenant = if_known(directory().tokens()->claimed_tenant(*connect.password))});
+         .tenant = if_known(directory().tokens()->claimed_tenant(*connect.password)),
+         .source = auth::network_of(origin.address)});
   } else if (admission.outcome == Outcome::ask_service) {
     waiting.login = std::make_unique<Login>();
     waiting.login->connect.user_name = connect.user_name;

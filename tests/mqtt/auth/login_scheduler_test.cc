@@ -296,10 +296,10 @@ BOOST_AUTO_TEST_CASE(guesses_are_stopped_and_learn_nothing) {
 BOOST_AUTO_TEST_CASE(an_unused_login_is_forgotten_within_the_period) {
   LoginMemory memory("key", 100);
   memory.set_period(1000);
-  memory.add(memory.digest({"early"}), 5000);
-  memory.add(memory.digest({"late"}), 5990);
-  BOOST_TEST(!memory.has(memory.digest({"early"}), 6000));
-  BOOST_TEST(memory.has(memory.digest({"late"}), 6490));
+  memory.add(memory.digest({"early"}), "t", 5000);
+  memory.add(memory.digest({"late"}), "t", 5990);
+  BOOST_TEST(!memory.has(memory.digest({"early"}), "t", 6000));
+  BOOST_TEST(memory.has(memory.digest({"late"}), "t", 6490));
 }
 
 BOOST_AUTO_TEST_CASE(a_bounded_number_is_remembered) {
@@ -307,11 +307,11 @@ BOOST_AUTO_TEST_CASE(a_bounded_number_is_remembered) {
   memory.set_period(1000);
   const auto digest = [&memory](int i) { return memory.digest({"x", std::to_string(i)}); };
   for (int i = 0; i < 1000; ++i) {
-    memory.add(digest(i), 1);
-    BOOST_TEST(memory.has(digest(0), 1));  // an entry in use is never evicted
+    memory.add(digest(i), "t", 1);
+    BOOST_TEST(memory.has(digest(0), "t", 1));  // an entry in use is never evicted
   }
   int known = 0;
-  for (int i = 1; i < 1000; ++i) known += memory.has(digest(i), 1) ? 1 : 0;
+  for (int i = 1; i < 1000; ++i) known += memory.has(digest(i), "t", 1) ? 1 : 0;
   BOOST_TEST(known <= 100);
   BOOST_TEST((memory.digest({"a", "b1:c"}) != memory.digest({"a1:b", "c"})));
 }
