@@ -11,57 +11,83 @@ static std::string operation_of(const Event& event) {
   return event.text.substr(0, event.text.find_first_of(" :"));
 }
 
-void Buffer::add(Event event, std::uint64_t now_ms) {
+/// A refused stranger has only an address, and all of those are one author.
+static std::string author_of(const Event& event) {
+  const std::size_t address = event.by.rfind(" from ");
+  return address == std::string::npos && event.kind == Kind::refusal ? ""
+                                                                     : event.by.substr(0, address);
+}
+
+Buffer::Tally& Buffer::tally_of(const Event& event) {
   const std::string which = event.kind == Kind::command ? " of " + operation_of(event) : "";
-  const Event rest{event.kind, "further ones" + which + "; the log has them all", event.by,
-                   event.tenant};
-  const bool has_place = added_.size() < kWaitingMax || added_.contains(rest);
-  if (!has_place || ++added_[rest] > kEventsPerMinute) return void(sum(rest, now_ms));
+  const std::string text = event.kind == Kind::read ? operation_of(event) + " ..."
+                           : event.kind == Kind::refusal
+                               ? "further ones"
+                               : "further ones" + which + "; the log has them all";
+  const Event rest{event.kind, text, author_of(event), event.tenant, 0};
+  if (Tally* const known = tallies_.find(rest)) return *known;
+  for (Tally& gone : tallies_.put(rest, {rest.tenant, rest.by}, {0, rest}, 1))
+    push(std::move(gone.rest));
+  return *tallies_.find(rest);
+}
+
+void Buffer::add_to_rest(const Event& event) {
+  Event& rest = tally_of(event).rest;
+  if (rest.count == 0) rest.at_ms = event.at_ms;
+  rest.count += event.count;
+}
+
+void Buffer::add(Event event, std::uint64_t now_ms) {
   event.at_ms = now_ms;
-  push(std::move(event));
+  ++tally_of(event).events > kEventsPerMinute ? add_to_rest(event) : push(std::move(event));
 }
 
 Buffer::Summed Buffer::sum(Event event, std::uint64_t now_ms) {
-  const std::uint64_t count = std::exchange(event.count, 0);
-  const auto is_alike = [&event](const auto& one) {
-    return one.first.kind == event.kind && one.first.tenant.empty() == event.tenant.empty();
-  };
-  const auto fits = [&](std::size_t most) {
-    return sums_.contains(event) || std::cmp_less(std::ranges::count_if(sums_, is_alike), most);
-  };
-  const bool has_place = fits(event.kind == Kind::read ? kSumsMax / 2 : kSumsMax);
-  if (!has_place && event.kind == Kind::read) event.text = operation_of(event) + " ...";
-  if (!fits(kSumsMax))
-    event = {event.kind, "further ones", {}, event.tenant.empty() ? "" : "(others)", 0};
-  const auto [at, is_new] = sums_.try_emplace(event, event);
-  if (is_new) at->second.at_ms = now_ms;
-  at->second.count += count;
-  return !has_place ? Summed::with_others : is_new ? Summed::first : Summed::again;
+  Event key = event;
+  key.count = 0;
+  Sums& sums =
+      sums_.try_emplace({event.kind, !event.tenant.empty()}, tenant::GivesWay::newest, kSumsMax)
+          .first->second;
+  if (Event* const known = sums.find(key)) {
+    known->count += event.count;
+    return Summed::again;
+  }
+  event.at_ms = now_ms;
+  for (const Event& gone : sums.put(key, {key.tenant, author_of(key)}, std::move(event), 1))
+    add_to_rest(gone);
+  return sums.find(key) ? Summed::first : Summed::with_others;
 }
 
 void Buffer::end_sums() {
-  for (auto& [key, sum] : std::exchange(sums_, {})) push(std::move(sum));
+  for (const auto& [kind, sums] : std::exchange(sums_, {})) {
+    for (const auto& [key, sum] : sums.entries()) push(sum.item);
+  }
+  for (Tally& one : tallies_.shrink(0)) push(std::move(one.rest));
 }
 
 void Buffer::tick(Minute now, std::uint64_t now_ms) {
   const std::uint64_t before = std::exchange(minute_, now_ms / kMinuteMs);
   if (before == minute_ || before == 0) return;
-  added_.clear();
   end_sums();
   const Counts start = std::exchange(counted_, now.counts);
   for (const auto count : kCounts) {  // those of loops start again with each liveness epoch
     if (now.counts.*count >= start.*count) now.counts.*count -= start.*count;
   }
   now.end_ms = minute_ * kMinuteMs;
-  waiting_.minutes.size() < kWaitingMax ? waiting_.minutes.push_back(now) : drop(now_ms);
+  minutes_.size() < kMinutesMax ? minutes_.push_back(now) : drop(now_ms);
 }
 
 void Buffer::push(Event event) {
-  if (waiting_.events.size() >= kWaitingMax) return drop(event.at_ms);
+  if (event.count == 0) return;
   if (event.text.size() > kTextBytes)
     event.text = std::string(whole_characters(event.text, kTextBytes)) + "...";
   event.node = name_;
-  waiting_.events.push_back(std::move(event));
+  const std::string_view kind = kKindNames[static_cast<std::size_t>(event.kind)];
+  const std::size_t bytes =
+      tenant::kHolderBytes + sizeof event + event.text.size() + event.by.size();
+  for (const Event& gone :
+       events_.put(++last_number_, {event.tenant, author_of(event), kind}, event, bytes))
+    drop(gone.at_ms);
 }
 
 void Buffer::drop(std::uint64_t at_ms) {
@@ -72,28 +98,25 @@ void Buffer::drop(std::uint64_t at_ms) {
               .count = 0,
               .at_ms = at_ms};
   }
+  gap_->at_ms = std::min(gap_->at_ms, at_ms);
   ++gap_->count;
   ++dropped_;
 }
 
 Batch Buffer::take() {
-  if (events_under_way_ + minutes_under_way_ > 0) return {};
-  const auto first = [](const auto& all, std::size_t& count) {
-    count = std::min(all.size(), kBatchMax);
-    return std::vector(all.begin(), all.begin() + static_cast<std::ptrdiff_t>(count));
-  };
-  return {first(waiting_.events, events_under_way_), first(waiting_.minutes, minutes_under_way_)};
+  if (is_under_way_) return {};
+  while (batch_.events.size() < kBatchMax && !events_.entries().empty())
+    batch_.events.push_back(*events_.take(events_.entries().begin()->first));
+  for (; batch_.minutes.size() < kBatchMax && !minutes_.empty(); minutes_.pop_front())
+    batch_.minutes.push_back(minutes_.front());
+  is_under_way_ = !batch_.empty();
+  return batch_;
 }
 
 void Buffer::written(bool is_stored) {
-  const auto end = [is_stored](auto& all, std::size_t& count) {
-    if (is_stored) all.erase(all.begin(), all.begin() + static_cast<std::ptrdiff_t>(count));
-    count = 0;
-  };
-  end(waiting_.events, events_under_way_);
-  end(waiting_.minutes, minutes_under_way_);
-  if (is_stored && gap_ && waiting_.events.size() < kWaitingMax)
-    push(*std::exchange(gap_, std::nullopt));
+  if (!std::exchange(is_under_way_, false) || !is_stored) return;
+  batch_ = {};
+  if (gap_) push(*std::exchange(gap_, std::nullopt));
 }
 
 }  // namespace skald::journal

@@ -2,24 +2,29 @@
 //
 // One for each process; a pure core. Times are wall time, in ms since 1970.
 //
-// Bounds: kWaitingMax events and as many minutes wait; further ones are dropped, and an event marks
-// the gap. In each minute, an operator or a tenant gets kEventsPerMinute events of one kind or
-// command, and the rest is one sum. Each kind has kSumsMax sums; further ones become one. Beyond
-// half of them, reads keep only operation and author.
+// An *author* is an operator or token, at whichever address. In each minute, it gets
+// kEventsPerMinute events of one kind or command, and the rest is one sum. Each kind has kSumsMax
+// sums for tenants, and as many for all others. A sum that gives way joins its author's rest.
+//
+// Events wait in a pool of kWaitingBytes, whose owners are tenant, author and kind. kMinutesMax
+// minutes wait. An event marks the gap that dropped entries leave.
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <string>
 
 #include "mqtt/journal/entry.h"
+#include "mqtt/tenant/fair_pool.h"
 
 namespace skald::journal {
 
 class Buffer {
  public:
-  static constexpr std::size_t kWaitingMax = 4096;
+  static constexpr std::size_t kWaitingBytes = 4 << 20;
+  static constexpr std::size_t kMinutesMax = 4096;
   static constexpr std::size_t kBatchMax = 256;
   static constexpr std::uint64_t kEventsPerMinute = 100;
   static constexpr std::size_t kSumsMax = 32;
@@ -41,24 +46,40 @@ class Buffer {
   /// Ends the batch that is under way, if any. Unless it `is_stored`, it comes again.
   void written(bool is_stored);
 
-  std::size_t waiting() const { return waiting_.events.size() + waiting_.minutes.size(); }
+  std::size_t waiting() const {
+    return events_.entries().size() + minutes_.size() + batch_.events.size() +
+           batch_.minutes.size();
+  }
   std::uint64_t dropped() const { return dropped_; }
 
  private:
+  using Sums = tenant::FairPool<Event, Event>;
+  /// What one author has added of one kind or command.
+  struct Tally {
+    std::uint64_t events = 0;
+    Event rest{};  // the sum of those that have no entry
+  };
+  static constexpr std::size_t kTalliesMax = 4096;
+
+  Tally& tally_of(const Event& event);
+  void add_to_rest(const Event& event);
   void push(Event event);
   void drop(std::uint64_t at_ms);
 
   const std::string name_;
-  Batch waiting_;
-  std::size_t events_under_way_ = 0;
-  std::size_t minutes_under_way_ = 0;
+  tenant::FairPool<std::uint64_t, Event> events_{tenant::GivesWay::newest, kWaitingBytes,
+                                                 4 * kTextBytes};
+  std::uint64_t last_number_ = 0;
+  std::deque<Minute> minutes_;
+  Batch batch_;  // taken, but not yet stored
+  bool is_under_way_ = false;
   std::optional<Event> gap_;
   std::uint64_t dropped_ = 0;
   // Of this minute:
   std::uint64_t minute_ = 0;
-  Counts counted_;                        // at its start
-  std::map<Event, std::uint64_t> added_;  // by the sum that takes their rest
-  std::map<Event, Event> sums_;
+  Counts counted_;  // at its start
+  tenant::FairPool<Event, Tally> tallies_{tenant::GivesWay::oldest, kTalliesMax};
+  std::map<std::pair<Kind, bool>, Sums> sums_;  // true for those of tenants
 };
 
 }  // namespace skald::journal

@@ -12,9 +12,13 @@
 namespace skald::stream {
 
 inline constexpr std::string_view kJournalTenant = "$journal";
-/// Partition 1 has the events of tenants, so that those never displace the others.
+/// Partition 1 has the events of tenants and strangers, so that those never displace the others.
+/// kJournalSurplus has those of them that come beyond their owner's allowance.
 inline constexpr std::string_view kJournalEvents = "events";
 inline constexpr std::string_view kJournalMinutes = "minutes";
+/// The declaration does not count this partition. So it has the limits of each other one, and a
+/// replica of level 3 keeps it like those. Only from level 4 on does it get events.
+inline constexpr std::uint32_t kJournalSurplus = 2;
 
 /// All replicas must agree on these values, so a change needs a new level.
 inline Declaration journal_declaration(std::string_view stream) {

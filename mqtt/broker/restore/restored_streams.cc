@@ -64,7 +64,7 @@ void RestoredStreams::finish(std::uint64_t now_ms, std::uint64_t clock_us, std::
     for (std::uint32_t i = 0; i < newest.settings.partitions; ++i) partitions[i];
     for (auto& [index, part] : partitions) {
       stream::Declaration next = newest;
-      next.is_deleted |= index >= newest.settings.partitions;
+      next.is_deleted |= index >= newest.settings.partitions && tenant != stream::kJournalTenant;
       part.header.follow(next, part.end, now_ms);
       part.header.gap_from = part.end;
       part.header.gap_to = clock_us > part.end ? clock_us : part.end + kLeastGap;

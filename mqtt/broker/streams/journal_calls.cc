@@ -11,10 +11,11 @@ namespace skald::broker {
 
 namespace {
 
-/// The events of the cluster, those of tenants, and the minutes.
-std::array<std::string, 3> journal_partitions() {
+/// The events of the cluster, those of tenants, their surplus, and the minutes.
+std::array<std::string, 4> journal_partitions() {
   return {stream::partition_id(stream::kJournalEvents, 0),
           stream::partition_id(stream::kJournalEvents, 1),
+          stream::partition_id(stream::kJournalEvents, stream::kJournalSurplus),
           stream::partition_id(stream::kJournalMinutes, 0)};
 }
 
@@ -30,14 +31,28 @@ void add_entry(std::vector<queue::Append>& appends, std::uint64_t at_ms, const a
 
 }  // namespace
 
+/// An owner's allowance is a token bucket, kept as the time at which it is full again.
+std::uint32_t JournalCalls::partition_for(const journal::Event& event) {
+  constexpr std::uint64_t kMsPerByte = 31 * 86'400'000ULL / kAllowanceBytes, kFrameBytes = 64;
+  if (event.tenant.empty() && event.kind != journal::Kind::refusal) return 0;
+  const std::uint64_t bytes =
+      kFrameBytes + event.text.size() + event.by.size() + event.tenant.size();
+  mqtt::TimeMs& full_ms = full_ms_[event.tenant];
+  const mqtt::TimeMs next_ms = std::max(full_ms, loop_.now_ms) + bytes * kMsPerByte;
+  if (next_ms > loop_.now_ms + kAllowanceBytes * kMsPerByte)
+    return loop_.node.shared.level() >= 4 ? stream::kJournalSurplus : 1;
+  full_ms = next_ms;
+  return 1;
+}
+
 void JournalCalls::write(const journal::Batch& batch, std::function<void(bool)> done) {
   if (loop_.cannot_commit || !loop_.node.shared.leases().may_act()) return done(false);
   const auto ids = journal_partitions();
-  std::array<std::vector<queue::Append>, 3> appends;
+  std::array<std::vector<queue::Append>, 4> appends;
   // The first write creates all partitions, because a reader would wait for a missing one.
-  if (!std::exchange(has_written_, true)) appends.fill({queue::Append{}});
+  if (!has_written_) appends.fill({queue::Append{}});
   for (const journal::Event& one : batch.events)
-    add_entry(appends[one.tenant.empty() ? 0 : 1], one.at_ms, one);
+    add_entry(appends[partition_for(one)], one.at_ms, one);
   for (const journal::Minute& one : batch.minutes) add_entry(appends.back(), one.end_ms, one);
 
   const auto is_stored = std::make_shared<bool>(true);
@@ -50,7 +65,9 @@ void JournalCalls::write(const journal::Batch& batch, std::function<void(bool)> 
                   [this, bytes, is_stored, done](const queue::Answer& answer) {
                     *is_stored &= answer.result == queue::Answer::Result::done;
                     open_bytes_ -= *bytes;
-                    if (--open_calls_ == 0) done(*is_stored);
+                    if (--open_calls_ > 0) return;
+                    has_written_ |= *is_stored;
+                    done(*is_stored);
                   });
       open_bytes_ += * bytes = inbox_.waiting_bytes() - *bytes;
     }
@@ -60,11 +77,9 @@ void JournalCalls::write(const journal::Batch& batch, std::function<void(bool)> 
 void JournalCalls::read(std::string_view stream, Histories::Query query, Histories::Done done) {
   query.tenant = stream::kJournalTenant;
   query.filter = "#";
-  const dist::QueueReceiver receiver{stream::id_of(stream, query.filter),
-                                     0,
-                                     true,
-                                     {},
-                                     stream::journal_declaration(stream).layout()};
+  stream::Layout layout = stream::journal_declaration(stream).layout();
+  if (stream == stream::kJournalEvents) layout.partitions = stream::kJournalSurplus + 1;
+  const dist::QueueReceiver receiver{stream::id_of(stream, query.filter), 0, true, {}, layout};
   histories_.read(query, std::move(done), &receiver);
 }
 

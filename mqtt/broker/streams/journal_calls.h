@@ -18,6 +18,10 @@ namespace skald::broker {
 
 class JournalCalls {
  public:
+  /// What one tenant, or all strangers together, may write in 31 days. Their further events
+  /// displace only other such events.
+  static constexpr std::uint64_t kAllowanceBytes = 256 << 10;
+
   struct Events {
     std::vector<journal::Event> events;
     bool more = false;
@@ -46,6 +50,7 @@ class JournalCalls {
   }
 
  private:
+  std::uint32_t partition_for(const journal::Event& event);
   void read(std::string_view stream, Histories::Query query, Histories::Done done);
   void add_minutes(const Histories::Query& query, const std::shared_ptr<Minutes>& minutes,
                    const std::function<void(Result<Minutes>)>& done);
@@ -54,6 +59,7 @@ class JournalCalls {
   InboxCalls& inbox_;
   QueueCalls& calls_;
   Histories& histories_;
+  std::map<std::string, mqtt::TimeMs> full_ms_;  // by tenant; see partition_for()
   bool has_written_ = false;
   std::size_t open_calls_ = 0;
   std::size_t open_bytes_ = 0;

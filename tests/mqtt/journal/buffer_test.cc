@@ -26,12 +26,19 @@ BOOST_AUTO_TEST_CASE(a_batch_that_fails_comes_again) {
 
 BOOST_AUTO_TEST_CASE(a_full_buffer_marks_its_gap) {
   Buffer buffer("n1");
-  for (std::uint64_t i = 0; i < Buffer::kWaitingMax + 7; ++i)
-    buffer.add({Kind::command, "kick", std::to_string(i / 50)}, i);
-  const Event gap = write_all(buffer).events.at(Buffer::kWaitingMax);
+  std::uint64_t added = 0;
+  for (; buffer.dropped() < 7; ++added)
+    buffer.add({Kind::command, "kick", std::to_string(added / 50)}, added);
+  const std::vector<Event> events = write_all(buffer).events;
+  BOOST_TEST(events.size() == added - 7 + 1);
+  const Event& gap = events.back();
   BOOST_CHECK(gap.kind == Kind::gap);
   BOOST_TEST(gap.count == 7U);
-  BOOST_TEST(gap.at_ms == Buffer::kWaitingMax);
+  std::uint64_t first_missing_ms = 0;
+  while (events.at(first_missing_ms).at_ms == first_missing_ms &&
+         first_missing_ms + 1 < events.size())
+    ++first_missing_ms;
+  BOOST_TEST(gap.at_ms == first_missing_ms);
 }
 
 BOOST_AUTO_TEST_CASE(floods_are_summed_and_hide_no_other_command) {
