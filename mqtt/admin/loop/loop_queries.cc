@@ -428,15 +428,16 @@ Part LoopQueries::part(const ListLatest& question, const std::string&) {
 template <>
 Part LoopQueries::part(const ListDenials& question, const std::string& resume) {
   Denials found;
-  const broker::Denials::ByTenant& all = broker_.rights().denials().all();
-  const auto tenant = question.tenant.empty() ? all.upper_bound(resume) : all.find(question.tenant);
-  if (tenant == all.end()) return {std::move(found), {}};
-  for (const broker::Denial& one : tenant->second) {
-    found.denials.push_back({node_.id(), tenant->first, one.client_id, one.user,
-                             std::string(name_of(one.action)), one.topic, one.rule, one.count,
-                             broker_.now_ms() - one.last_ms});
+  const bool is_of_all = question.tenant.empty();
+  const auto all = broker_.rights().denials().from(is_of_all ? resume + '\0' : question.tenant);
+  if (all.empty() || (!is_of_all && all[0]->tenant != question.tenant))
+    return {std::move(found), {}};
+  for (const broker::Denial* one : all) {
+    found.denials.push_back({node_.id(), one->tenant, one->client_id, one->user,
+                             std::string(name_of(one->action)), one->topic, one->rule, one->count,
+                             broker_.now_ms() - one->last_ms});
   }
-  return {std::move(found), question.tenant.empty() ? tenant->first : ""};
+  return {std::move(found), is_of_all ? all[0]->tenant : ""};
 }
 
 Answer LoopQueries::explain(const ExplainPermission& question) {

@@ -81,11 +81,10 @@ Part topics_of(const broker::Traffic& traffic, const ListTopics& question, mqtt:
 
 Part latest_of(const broker::Traffic& traffic, const ListLatest& question, WallTime wall) {
   Latest found;
-  const auto own = traffic.tenants().find(question.tenant);
-  if (own == traffic.tenants().end()) return {std::move(found), {}};
   const std::size_t most = rows_of(question.limit) + 1;
-  auto all = own->second.values.find({question.filter, question.contains, question.client},
-                                     question.by == "name" ? SIZE_MAX : most);
+  auto all =
+      traffic.values().find(question.tenant, {question.filter, question.contains, question.client},
+                            question.by == "name" ? SIZE_MAX : most);
   keep_first(all, most, std::less(), &broker::LastValues::Value::topic);
   for (const broker::LastValues::Value* one : all) {
     const bool is_text = is_plain_text(one->payload, "\n\r\t");

@@ -96,7 +96,7 @@ std::string try_samples(const broker::Traffic& traffic, const TryOnTraffic& ques
     if (question.keys.empty() && std::ranges::count(question.tenants, tenant) == 0) continue;
     if (tenant != from[0]) from = {tenant, "", ""};
     std::string next;
-    at->second.values.visit(from[1], from[2], [&](const broker::LastValues::Value& one) {
+    traffic.values().visit(tenant, from[1], from[2], [&](const broker::LastValues::Value& one) {
       if (!part.has_room()) next = kAtSamples + tenant + '\0' + one.topic + '\0' + one.client_id;
       if (next.empty()) try_sample(tenant, one, question, part);
       return next.empty();

@@ -76,6 +76,7 @@ void LoopRules::take_records() {
   };
   parts_.stories->forget(is_gone);
   parts_.traffic.forget(is_gone);
+  loop_.rights.denials().forget(is_gone);
 }
 
 /// Closes the clients that have lost their access, and updates the rights of the others.

@@ -8,6 +8,7 @@
 #include "config/problems/kinds.h"
 #include "config/queues.h"
 #include "config/sinks.h"
+#include "mqtt/auth/failure_limiter.h"
 #include "mqtt/auth/filters.h"
 #include "mqtt/auth/service.h"
 #include "mqtt/broker/loop/changed_filter.h"
@@ -242,13 +243,11 @@ void LoopRights::report_denial(LoopClient& client, Action action, std::string_vi
                                const char* why) {
   const auth::Identity& identity = *client.identity();
   ++loop_.stats.of(identity.tenant).refused_by_rights;
-  std::string_view rule;
-  if (Denial* entry =
-          denials_.add(identity, client.client_id(), action, topic, digest(client), loop_.now_ms)) {
-    const std::string words =
-        why != nullptr ? why : explain(identity, action, client.client_id(), topic).rule;
-    rule = entry->rule = whole_characters(words, 2 * Denials::kTextMax);
-  }
+  const std::string rule =
+      denials_.add(identity, client.client_id(), action, topic, digest(client), loop_.now_ms, [&] {
+        return why != nullptr ? std::string(why)
+                              : explain(identity, action, client.client_id(), topic).rule;
+      });
   const bool publishes = action == Action::publish;
   loop_.workspace.symptoms.add(
       problem::Kind::access_denied, identity.tenant,
@@ -332,8 +331,10 @@ void LoopRights::send(std::uint64_t id, Requester& requester) {
   for (auth::TopicUse& use : requester.access.service->take_questions(loop_.now_ms)) {
     std::string body = auth::rights_question(*requester.access.identity, requester.client_id,
                                              requester.address, use);
-    loop_.ready.questions.push_back({question_id(loop_.index, id), std::move(body), std::move(use),
-                                     requester.access.identity->tenant});
+    loop_.ready.questions.push_back(
+        {question_id(loop_.index, id), std::move(body), std::move(use),
+         requester.access.identity->tenant,
+         requester.access.identity->user + '\0' + auth::network_of(requester.address)});
   }
 }
 

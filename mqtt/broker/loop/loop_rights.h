@@ -100,7 +100,7 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
                      const char* why = nullptr);
   /// Also counts the drop of a denied publish that is acknowledged, as in MQTT 3.
   void report_loss(LoopClient& client, std::string_view topic, const char* why);
-  const Denials& denials() const { return denials_; }
+  Denials& denials() { return denials_; }
   /// Asks the HTTP service whether the client may use the topics in its next packet. If the result
   /// is `goes_on`, the caller must wait for Connection::rights_known(), and then try again.
   /// Requires: Access::service is set.

@@ -1,7 +1,6 @@
 #include "mqtt/broker/monitoring/last_values.h"
 
 #include <algorithm>
-#include <set>
 
 #include "config/base/utf8.h"
 #include "mqtt/broker/monitoring/sampler.h"
@@ -12,62 +11,75 @@ namespace skald::broker {
 namespace {
 
 std::size_t memory_of(const LastValues::Value& one) {
-  constexpr std::size_t kNodesBytes = 88;  // of the list and the map
   const auth::Identity* who = one.publisher.get();
-  return kNodesBytes + sizeof one + one.topic.size() + one.client_id.size() + one.payload.size() +
+  return 3 * (tenant::kHolderBytes + one.client_id.size()) + sizeof one + 2 * one.topic.size() +
+         one.payload.size() +
          (who == nullptr ? 0 : sizeof *who + who->user.size() + who->bare_name.size());
+}
+
+std::string key_of(std::string_view tenant, std::string_view topic, std::string_view client_id) {
+  std::string key;
+  key.reserve(tenant.size() + topic.size() + client_id.size() + 2);
+  key.append(tenant).append(1, '\0').append(topic).append(1, '\0').append(client_id);
+  return key;
 }
 
 }  // namespace
 
-void LastValues::keep(std::string_view client_id, std::string_view topic, std::string_view payload,
-                      mqtt::TimeMs now_ms, const auth::IdentityRef& publisher) {
+void LastValues::keep(std::string_view tenant, std::string_view client_id, std::string_view topic,
+                      std::string_view payload, mqtt::TimeMs now_ms,
+                      const auth::IdentityRef& publisher) {
   if (std::max(topic.size(), client_id.size()) > Sampler::kTextMax) return;
   if (topic.starts_with('$')) payload = {};
-  std::uint64_t count = 1;
-  if (const auto known = places_.find({topic, client_id}); known != places_.end()) {
-    count += known->second->count;
-    erase(known->second);
-  }
-  values_.push_front(
-      {std::string(topic), std::string(client_id),
-       std::string(payload.size() > kPayloadMax ? whole_characters(payload, kPayloadMax) : payload),
-       payload.size(), now_ms, count, publisher && !publisher->given ? publisher : nullptr});
-  const Value& added = values_.front();
-  places_[{added.topic, added.client_id}] = values_.begin();
-  bytes_ += memory_of(added);
-}
-
-void LastValues::erase(Place place) {
-  bytes_ -= memory_of(*place);
-  places_.erase({place->topic, place->client_id});
-  values_.erase(place);
+  std::string key = key_of(tenant, topic, client_id);
+  const Value* const known = pool_.find(key);
+  Value value{
+      std::string(topic),
+      std::string(client_id),
+      std::string(payload.size() > kPayloadMax ? whole_characters(payload, kPayloadMax) : payload),
+      payload.size(),
+      now_ms,
+      known ? known->count + 1 : 1,
+      publisher && !publisher->given ? publisher : nullptr,
+      ++last_number_};
+  const std::size_t bytes = memory_of(value);
+  const std::string_view user =
+      publisher ? whole_characters(publisher->user, Sampler::kTextMax) : "";
+  pool_.put(std::move(key), {tenant, user, client_id}, std::move(value), bytes);
 }
 
 void LastValues::trim(std::size_t bytes_max, mqtt::TimeMs now_ms) {
-  while (!values_.empty() &&
-         (bytes_ > bytes_max || values_.back().at_ms + Sampler::kAgeMaxMs < now_ms))
-    erase(std::prev(values_.end()));
+  constexpr mqtt::TimeMs kSweepMs = 60'000;
+  pool_.resize(bytes_max);
+  if (now_ms < swept_ms_ + kSweepMs) return;
+  swept_ms_ = now_ms;
+  pool_.erase_if(
+      [now_ms](const Value& one) { return one.at_ms + Sampler::kAgeMaxMs < now_ms + kSweepMs; });
 }
 
-std::vector<const LastValues::Value*> LastValues::find(const Query& query,
+std::vector<const LastValues::Value*> LastValues::find(std::string_view tenant, const Query& query,
                                                        std::size_t limit) const {
   std::vector<const Value*> found;
-  std::set<std::string_view> topics;
-  for (const Value& one : values_) {
-    if (found.size() == limit) break;
-    if ((query.client_id.empty() || one.client_id == query.client_id) &&
-        !one.topic.starts_with('$') && one.topic.find(query.contains) != std::string::npos &&
-        topic::matches(query.filter, one.topic) && topics.insert(one.topic).second)
-      found.push_back(&one);
-  }
+  visit(tenant, {}, {}, [&](const Value& one) {
+    if ((!query.client_id.empty() && one.client_id != query.client_id) ||
+        one.topic.starts_with('$') || one.topic.find(query.contains) == std::string::npos ||
+        !topic::matches(query.filter, one.topic))
+      return true;
+    if (found.empty() || found.back()->topic != one.topic) found.push_back(&one);
+    if (found.back()->number < one.number) found.back() = &one;
+    return true;
+  });
+  std::ranges::sort(found, std::greater(), &Value::number);
+  found.resize(std::min(limit, found.size()));
   return found;
 }
 
-void LastValues::visit(std::string_view topic, std::string_view client_id,
+void LastValues::visit(std::string_view tenant, std::string_view topic, std::string_view client_id,
                        absl::FunctionRef<bool(const Value&)> visitor) const {
-  auto at = places_.lower_bound({topic, client_id});
-  while (at != places_.end() && visitor(*at->second)) ++at;
+  const std::string prefix = std::string(tenant) + '\0';
+  for (const auto& [key, entry] : pool_.entries_from(key_of(tenant, topic, client_id))) {
+    if (!key.starts_with(prefix) || !visitor(entry.item)) return;
+  }
 }
 
 }  // namespace skald::broker

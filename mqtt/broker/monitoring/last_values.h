@@ -1,20 +1,19 @@
-// The last sampled message of each client on each topic, for one tenant on one loop.
+// The last sampled message of each client on each topic, on one loop.
 //
 // Owned by Traffic. It has only publishes that were allowed, so plans are tried on them
-// (mqtt/admin/operations/trial.h). Memory is bounded by trim(), which forgets the oldest values.
+// (mqtt/admin/operations/trial.h). The owners in the pool are tenant, user and client.
 #pragma once
 
 #include <absl/functional/function_ref.h>
 
 #include <cstddef>
-#include <list>
-#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "mqtt/auth/identity.h"
 #include "mqtt/publication.h"
+#include "mqtt/tenant/fair_pool.h"
 
 namespace skald::broker {
 
@@ -31,6 +30,7 @@ class LastValues {
     std::uint64_t count = 1;  ///< with the samples that it has replaced
     /// Null if its login has brought rules of its own, which can be large.
     auth::IdentityRef publisher{};
+    std::uint64_t number = 0;  ///< greater for a later one
   };
   struct Query {
     std::string_view filter = "#";
@@ -38,30 +38,31 @@ class LastValues {
     std::string_view client_id{};  ///< empty: any
   };
 
-  LastValues() = default;
-  LastValues(LastValues&&) = default;
+  explicit LastValues(std::size_t bytes_max) : pool_(tenant::GivesWay::oldest, bytes_max, 4096) {}
 
   /// Ignores names beyond Sampler::kTextMax. A topic that begins with `$` may be a command, so its
   /// payload is not kept, and find() leaves it out.
-  void keep(std::string_view client_id, std::string_view topic, std::string_view payload,
-            mqtt::TimeMs now_ms, const auth::IdentityRef& publisher = nullptr);
-  /// Forgets the values that are older than Sampler::kAgeMaxMs, and the oldest beyond `bytes_max`.
+  void keep(std::string_view tenant, std::string_view client_id, std::string_view topic,
+            std::string_view payload, mqtt::TimeMs now_ms,
+            const auth::IdentityRef& publisher = nullptr);
+  /// Forgets the values that are older than Sampler::kAgeMaxMs, and sets the limit.
   void trim(std::size_t bytes_max, mqtt::TimeMs now_ms);
+  void forget(absl::FunctionRef<bool(std::string_view tenant)> is_gone) {
+    pool_.erase_owners(is_gone);
+  }
 
   /// One value for each topic, the newest first. They are valid until the next change.
-  std::vector<const Value*> find(const Query& query, std::size_t limit) const;
-  /// Visits the values by topic and client, from these on, while `visitor` returns true.
-  void visit(std::string_view topic, std::string_view client_id,
+  std::vector<const Value*> find(std::string_view tenant, const Query& query,
+                                 std::size_t limit) const;
+  /// Visits its values by topic and client, from these on, while `visitor` returns true.
+  void visit(std::string_view tenant, std::string_view topic, std::string_view client_id,
              absl::FunctionRef<bool(const Value&)> visitor) const;
-  std::size_t bytes() const { return bytes_; }
+  std::size_t bytes() const { return pool_.held(); }
 
  private:
-  using Place = std::list<Value>::iterator;
-  void erase(Place place);
-
-  std::list<Value> values_;                                                // the newest first
-  std::map<std::pair<std::string_view, std::string_view>, Place> places_;  // by topic and client
-  std::size_t bytes_ = 0;
+  tenant::FairPool<std::string, Value> pool_;  // by tenant, topic and client
+  std::uint64_t last_number_ = 0;
+  mqtt::TimeMs swept_ms_ = 0;
 };
 
 }  // namespace skald::broker

@@ -4,16 +4,12 @@
 #include <tuple>
 
 #include "config/base/utf8.h"
+#include "mqtt/auth/failure_limiter.h"
 #include "mqtt/broker/monitoring/end_reason.h"
 
 namespace skald::broker {
 
 namespace {
-
-/// The approximate memory of a client besides its id and episodes: the list's node, and the index.
-constexpr std::size_t kClientBytes = 128;
-/// make_room() frees this part of a holder at once, so that it seldom has to find the largest.
-constexpr std::size_t kFreedPart = 32;
 
 bool repeats(const Episode& a, const Episode& b) {
   return a.refusals > 0 && a.refusals < UINT32_MAX &&
@@ -36,15 +32,8 @@ void Stories::add(std::string_view tenant, std::string_view client_id, Episode e
     episode.user.resize(whole_characters(episode.user, kUserMax).size());
     episode.user.shrink_to_fit();
   }
-  Holder& holder = holders_[{std::string(tenant), episode.refusals > 0}];
-  if (const auto known = holder.by_id.find(client_id); known != holder.by_id.end()) {
-    holder.clients.splice(holder.clients.end(), holder.clients, known->second);
-  } else {
-    const auto added = holder.clients.insert(holder.clients.end(), {std::string(client_id), {}});
-    holder.by_id.emplace(added->id, added);
-  }
-  Client& client = holder.clients.back();
-  std::vector<Episode>& all = client.episodes;
+  const Key key(tenant, client_id, episode.refusals > 0);
+  std::vector<Episode> all = pool_.take(key).value_or(std::vector<Episode>());
   if (!all.empty() && repeats(all.back(), episode)) {
     episode.began_ms = all.back().began_ms;
     episode.refusals += all.back().refusals;
@@ -52,73 +41,41 @@ void Stories::add(std::string_view tenant, std::string_view client_id, Episode e
   }
   if (all.size() == kPerClient) all.erase(all.begin());
   all.push_back(std::move(episode));
-  charge(holder, client, bytes_of(client));
-  while (bytes_ > bytes_max_) make_room();
+  put(key, std::move(all));
 }
 
-std::size_t Stories::bytes_of(const Client& client) {
-  const std::vector<Episode>& all = client.episodes;
-  if (all.empty()) return 0;
-  std::size_t bytes = kClientBytes + client.id.size() + all.capacity() * sizeof(Episode);
+void Stories::put(const Key& key, std::vector<Episode> all) {
+  const auto& [tenant, id, is_refused] = key;
+  const std::string source =
+      (is_refused ? "" : all.back().user + '\0') + auth::network_of(all.back().address);
+  std::size_t bytes =
+      3 * tenant::kHolderBytes + id.size() + source.size() + all.capacity() * sizeof(Episode);
   for (const Episode& one : all) bytes += one.address.size() + one.user.size() + one.detail.size();
-  return bytes;
-}
-
-void Stories::charge(Holder& holder, Client& client, std::size_t bytes) {
-  const std::size_t before = std::exchange(client.bytes, bytes);
-  holder.bytes = holder.bytes - before + bytes;
-  bytes_ = bytes_ - before + bytes;
-}
-
-void Stories::make_room() {
-  const auto largest =
-      std::ranges::max_element(holders_, {}, [](const auto& one) { return one.second.bytes; });
-  Holder& holder = largest->second;
-  const std::size_t left = holder.bytes - holder.bytes / kFreedPart;
-  do {
-    charge(holder, holder.clients.front(), 0);
-    holder.by_id.erase(holder.clients.front().id);
-    holder.clients.pop_front();
-    ++forgotten_;
-  } while (holder.bytes > left);
-  if (holder.clients.empty()) holders_.erase(largest);
-}
-
-void Stories::forget(absl::FunctionRef<bool(std::string_view)> is_gone) {
-  std::erase_if(holders_, [&](const auto& one) {
-    if (!is_gone(one.first.first)) return false;
-    bytes_ -= one.second.bytes;
-    return true;
-  });
+  forgotten_ +=
+      pool_.put(key, {tenant, is_refused ? "refused" : "", source}, std::move(all), bytes).size();
 }
 
 void Stories::forget(const std::string& tenant, const std::set<std::string>& ids,
                      const std::string& user) {
-  for (const bool refused : {false, true}) {
-    const auto found = holders_.find({tenant, refused});
-    if (found == holders_.end()) continue;
-    Holder& holder = found->second;
-    holder.clients.remove_if([&](Client& one) {
-      std::erase_if(one.episodes, [&](const Episode& episode) {
-        return ids.contains(one.id) || (!user.empty() && episode.user == user);
-      });
-      charge(holder, one, bytes_of(one));
-      if (!one.episodes.empty()) return false;
-      holder.by_id.erase(one.id);
-      return true;
-    });
-    if (holder.clients.empty()) holders_.erase(found);
+  const auto is_users = [&user](const Episode& one) { return !user.empty() && one.user == user; };
+  std::vector<Key> keys;
+  for (const auto& [key, entry] : pool_.entries_from(Key(tenant, "", false))) {
+    if (std::get<0>(key) != tenant) break;
+    if (ids.contains(std::get<1>(key)) || std::ranges::any_of(entry.item, is_users))
+      keys.push_back(key);
+  }
+  for (const Key& key : keys) {
+    std::vector<Episode> all = pool_.take(key).value_or(std::vector<Episode>());
+    std::erase_if(all, is_users);
+    if (!all.empty() && !ids.contains(std::get<1>(key))) put(key, std::move(all));
   }
 }
 
 std::vector<Episode> Stories::of(std::string_view tenant, std::string_view client_id) const {
   std::vector<Episode> found;
   for (const bool refused : {false, true}) {
-    const auto holder = holders_.find({std::string(tenant), refused});
-    if (holder == holders_.end()) continue;
-    const auto known = holder->second.by_id.find(client_id);
-    if (known == holder->second.by_id.end()) continue;
-    found.insert(found.end(), known->second->episodes.begin(), known->second->episodes.end());
+    if (const auto* all = pool_.find(std::tuple(tenant, client_id, refused)))
+      found.insert(found.end(), all->begin(), all->end());
   }
   return found;
 }

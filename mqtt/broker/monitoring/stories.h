@@ -3,28 +3,24 @@
 //
 // A part of the loop's broker, which it outlasts. A client keeps its last kPerClient connections,
 // and apart from those its last kPerClient refusals, so one that reconnects all the time displaces
-// only its own. The holders of the memory are each tenant's connections, and each tenant's
-// refusals. When it is used up, the largest holder forgets the clients that it has not seen for the
-// longest time. So a flood of refused strangers, or of one tenant's clients, cannot take another
-// holder's equal part.
+// only its own. The owners in the pool are the tenant, then its connections or its refusals, and
+// then the user at an address. A refused client has proved no name, so only its address counts.
 #pragma once
 
-#include <absl/container/flat_hash_map.h>
 #include <absl/functional/function_ref.h>
 
 #include <cstddef>
 #include <cstdint>
-#include <list>
-#include <map>
 #include <set>
 #include <string>
 #include <string_view>
-#include <utility>
+#include <tuple>
 #include <vector>
 
 #include "mqtt/broker/monitoring/client_counts.h"
 #include "mqtt/publication.h"
 #include "mqtt/session/session.h"
+#include "mqtt/tenant/fair_pool.h"
 
 namespace skald::broker {
 
@@ -49,11 +45,14 @@ class Stories {
   static constexpr std::size_t kPerClient = 8;
   static constexpr std::size_t kUserMax = 256;  ///< longer names are cut
 
-  explicit Stories(std::size_t bytes_max) : bytes_max_(bytes_max) {}
+  explicit Stories(std::size_t bytes_max)
+      : is_on_(bytes_max > 0), pool_(tenant::GivesWay::oldest, bytes_max, kModestBytes) {}
 
-  bool is_on() const { return bytes_max_ > 0; }
+  bool is_on() const { return is_on_; }
   void add(std::string_view tenant, std::string_view client_id, Episode episode);
-  void forget(absl::FunctionRef<bool(std::string_view tenant)> is_gone);
+  void forget(absl::FunctionRef<bool(std::string_view tenant)> is_gone) {
+    pool_.erase_owners(is_gone);
+  }
   /// Forgets these clients, and the episodes of this user, unless it is empty.
   void forget(const std::string& tenant, const std::set<std::string>& ids, const std::string& user);
   std::vector<Episode> of(std::string_view tenant, std::string_view client_id) const;
@@ -61,35 +60,26 @@ class Stories {
   /// that is empty. A client with both connections and refusals is visited twice.
   template <class Visit>
   void each(std::string_view tenant, Visit visit) const {
-    for (const auto& [key, holder] : holders_) {
-      if (!tenant.empty() && key.first != tenant) continue;
-      for (const Client& one : holder.clients) visit(key.first, one.id, one.episodes.back());
+    for (const auto& [key, entry] :
+         pool_.entries_from(std::tuple(tenant, std::string_view(), false))) {
+      if (!tenant.empty() && std::get<0>(key) != tenant) return;
+      visit(std::get<0>(key), std::get<1>(key), entry.item.back());
     }
   }
 
-  std::size_t bytes() const { return bytes_; }
+  std::size_t bytes() const { return pool_.held(); }
   std::uint64_t forgotten() const { return forgotten_; }
 
  private:
-  struct Client {
-    std::string id;
-    std::vector<Episode> episodes;  // the oldest first
-    std::size_t bytes = 0;
-  };
-  struct Holder {
-    std::list<Client> clients;  // the least recently seen first
-    absl::flat_hash_map<std::string_view, std::list<Client>::iterator> by_id;
-    std::size_t bytes = 0;
-  };
+  /// More than a client with usual names needs for kPerClient episodes.
+  static constexpr std::size_t kModestBytes = 4096;
+  using Key = std::tuple<std::string, std::string, bool>;  // tenant, client id, true for refusals
 
-  static std::size_t bytes_of(const Client& client);
-  void charge(Holder& holder, Client& client, std::size_t bytes);
-  void make_room();
+  void put(const Key& key, std::vector<Episode> episodes);
 
-  const std::size_t bytes_max_;
-  std::size_t bytes_ = 0;
+  const bool is_on_;
   std::uint64_t forgotten_ = 0;
-  std::map<std::pair<std::string, bool>, Holder> holders_;  // by tenant, and true for refusals
+  tenant::FairPool<Key, std::vector<Episode>> pool_;  // the oldest episode first
 };
 
 }  // namespace skald::broker

@@ -11,6 +11,12 @@ namespace {
 
 constexpr mqtt::TimeMs kSecondMs = 1000;
 
+/// A sampler is charged in steps, so that most samples do not touch the pool.
+constexpr std::size_t kStepBytes = 512;
+std::size_t charge_of(const Sampler& sampler) {
+  return (sampler.bytes() + kStepBytes - 1) / kStepBytes * kStepBytes;
+}
+
 std::optional<std::string_view> name_in(const Sampler::Sample& sample, const Grouping& by) {
   if (by.key == Grouping::Key::client) return sample.client_id;
   const std::string_view topic = sample.topic;
@@ -30,61 +36,69 @@ void Traffic::choose(std::string_view tenant) {
             .first;
   }
   last_name_ = tenant.data();
-  last_ = &found->second;
+  last_ = &*found;
 }
 
 void Traffic::keep(std::string_view client_id, const mqtt::PublicationView& publication) {
-  last_->publishes.keep(client_id, publication.topic, publication.payload.size(), now_ms_);
-  trim(*last_);
+  add(last_->second.publishes, client_id, publication.topic, publication.payload.size());
 }
 
 void Traffic::keep_value(const auth::IdentityRef& publisher, std::string_view client_id,
                          const mqtt::PublicationView& publication) {
   if (publication.tenant.data() != last_name_) choose(publication.tenant);
-  last_->values.keep(client_id, publication.topic, publication.payload, now_ms_, publisher);
-  trim(*last_);
+  values_.keep(last_->first, client_id, publication.topic, publication.payload, now_ms_, publisher);
 }
 
 void Traffic::connected(std::string_view tenant, std::string_view client_id) {
   if (tenant.data() != last_name_) choose(tenant);
-  if (last_->connects.skips(0)) return;
-  last_->connects.keep(client_id, {}, 0, now_ms_);
-  trim(*last_);
+  if (!last_->second.connects.skips(0)) add(last_->second.connects, client_id, {}, 0);
 }
 
 void Traffic::forget(absl::FunctionRef<bool(std::string_view)> is_gone) {
+  pool_.erase_owners(is_gone);
+  values_.forget(is_gone);
   std::erase_if(tenants_, [&](const auto& one) { return is_gone(one.first); });
   last_name_ = nullptr;
 }
 
-void Traffic::trim(Tenant& tenant) const {
-  constexpr std::size_t kBytesOfVeryMany = 16 << 20;
-  const std::size_t share =
-      std::clamp(kTenantBytesLeast, kBytesMax / active_, kBytesOfVeryMany / active_);
-  tenant.values.trim(share, now_ms_);
-  tenant.connects.trim(share / kConnectsPart, now_ms_);
-  tenant.publishes.trim(share - share / kConnectsPart, now_ms_);
+void Traffic::add(Sampler& sampler, std::string_view client_id, std::string_view topic,
+                  std::size_t bytes) {
+  const std::size_t before = charge_of(sampler);
+  sampler.keep(client_id, topic, bytes, now_ms_);
+  if (charge_of(sampler) != before) charge({last_->first, &sampler});
 }
 
-void Traffic::tick() {
-  if (now_ms_ < second_ms_ + kSecondMs) return;
-  second_ms_ = now_ms_;
-  const auto has_samples = [](const auto& one) {
-    return one.second.publishes.bytes() + one.second.connects.bytes() > 0;
-  };
-  active_ = std::max<std::size_t>(1, std::ranges::count_if(tenants_, has_samples));
-  for (auto& [name, tenant] : tenants_) {
-    tenant.publishes.end_second();
-    tenant.connects.end_second();
-    trim(tenant);
+void Traffic::charge(Charged one) {
+  shorten(pool_.put(one.sampler, {one.tenant}, one, charge_of(*one.sampler)));
+}
+
+/// A sampler that has given way returns without its oldest samples.
+void Traffic::shorten(const std::vector<Charged>& largest) {
+  for (const Charged& one : largest) {
+    one.sampler->trim((charge_of(*one.sampler) - kStepBytes) * 31 / 32, now_ms_);
+    charge(one);
   }
 }
 
-std::size_t Traffic::bytes() const {
-  std::size_t sum = 0;
-  for (const auto& [name, one] : tenants_)
-    sum += one.publishes.bytes() + one.connects.bytes() + one.values.bytes();
-  return sum;
+void Traffic::tick() {
+  constexpr std::size_t kBytesOfVeryMany = 16 << 20;
+  if (now_ms_ < second_ms_ + kSecondMs) return;
+  second_ms_ = now_ms_;
+  std::size_t active = 0;
+  for (auto& [name, tenant] : tenants_) {
+    for (Sampler* sampler : {&tenant.publishes, &tenant.connects}) {
+      const std::size_t before = charge_of(*sampler);
+      sampler->end_second();
+      sampler->trim(SIZE_MAX, now_ms_);
+      if (charge_of(*sampler) != before) charge({name, sampler});
+    }
+    active += tenant.publishes.bytes() + tenant.connects.bytes() > 0;
+  }
+  // It shrinks slowly, so that one step has little to do.
+  capacity_ = std::clamp(std::max(active * kTenantBytesLeast, capacity_ - kTenantBytesLeast),
+                         kBytesMax, kBytesOfVeryMany);
+  shorten(pool_.resize(capacity_));
+  values_.trim(capacity_, now_ms_);
 }
 
 std::vector<Estimate> estimate(const Sampler& sampler, const Grouping& by, mqtt::TimeMs span_ms,

@@ -2,8 +2,9 @@
 // clients and topics, and which topics exist.
 //
 // A part of the loop's broker. Each tenant has samplers of its own (sampler.h), so a busy tenant
-// makes no other's numbers less exact. The tenants share kBytesMax equally, but each gets at least
-// kTenantBytesLeast, unless there are very many. A tenant at its limit loses its oldest samples.
+// makes no other's numbers less exact. The samplers share a pool of kBytesMax, or of
+// kTenantBytesLeast for each tenant if there are many. The one that gives way loses its oldest
+// samples, whichever clients they are of, because any other choice would distort the estimates.
 #pragma once
 
 #include <absl/functional/function_ref.h>
@@ -24,13 +25,10 @@ class Traffic {
  public:
   static constexpr std::size_t kBytesMax = 2 << 20;
   static constexpr std::size_t kTenantBytesLeast = 32 << 10;
-  /// The connects get one part in this many.
-  static constexpr std::size_t kConnectsPart = 4;
 
   struct Tenant {
     Sampler publishes;
     Sampler connects;
-    LastValues values{};  ///< they have a share of their own, of the same size
   };
   using ByTenant = std::map<std::string_view, Tenant>;
 
@@ -43,7 +41,7 @@ class Traffic {
                  const mqtt::PublicationView& publication) {
     if (tenant.data() != last_name_) [[unlikely]]
       choose(tenant);
-    if (last_->publishes.skips(publication.payload.size())) [[likely]]
+    if (last_->second.publishes.skips(publication.payload.size())) [[likely]]
       return false;
     keep(client_id, publication);
     return true;
@@ -54,27 +52,37 @@ class Traffic {
   void connected(std::string_view tenant, std::string_view client_id);
   void forget(absl::FunctionRef<bool(std::string_view tenant)> is_gone);
   void forget_values(std::string_view tenant) {
-    if (const auto own = tenants_.find(tenant); own != tenants_.end())
-      own->second.values.trim(0, now_ms_);
+    values_.forget([tenant](std::string_view one) { return one == tenant; });
   }
   void tick();
 
   const ByTenant& tenants() const { return tenants_; }
-  std::size_t bytes() const;
+  /// They have a pool of their own, of the same size.
+  const LastValues& values() const { return values_; }
+  std::size_t bytes() const { return pool_.held() + values_.bytes(); }
 
  private:
+  struct Charged {
+    std::string_view tenant{};
+    Sampler* sampler = nullptr;
+  };
+
   void choose(std::string_view tenant);
   void keep(std::string_view client_id, const mqtt::PublicationView& publication);
-  void trim(Tenant& tenant) const;
+  void add(Sampler& sampler, std::string_view client_id, std::string_view topic, std::size_t bytes);
+  void charge(Charged one);
+  void shorten(const std::vector<Charged>& largest);
 
   const char* last_name_ = nullptr;
-  Tenant* last_ = nullptr;
+  ByTenant::value_type* last_ = nullptr;
   const mqtt::TimeMs& now_ms_;
   const mqtt::TimeMs start_ms_;
   mqtt::TimeMs second_ms_;  // the beginning of the current second
   Random random_;
   ByTenant tenants_;
-  std::size_t active_ = 1;  // tenants with samples, as of the last second
+  std::size_t capacity_ = kBytesMax;
+  tenant::FairPool<const Sampler*, Charged> pool_{tenant::GivesWay::oldest, kBytesMax};
+  LastValues values_{kBytesMax};
 };
 
 /// The estimate for one client, topic or branch of topics.

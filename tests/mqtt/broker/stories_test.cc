@@ -56,6 +56,14 @@ BOOST_AUTO_TEST_CASE(floods_displace_only_their_own) {
   BOOST_TEST(stories.forgotten() > 0U);
 }
 
+BOOST_AUTO_TEST_CASE(long_ids_give_way_first_also_within_one_user_and_address) {
+  Stories stories(kBytes);
+  for (int i = 0; i < 50; ++i) stories.add("red", std::to_string(i), ended(1));
+  for (int i = 0; i < 150; ++i)
+    stories.add("red", std::to_string(i) + std::string(60'000, 'x'), ended(2));
+  for (int i = 0; i < 50; ++i) BOOST_TEST(stories.of("red", std::to_string(i)).size() == 1U);
+}
+
 BOOST_AUTO_TEST_CASE(forgetting_a_user_keeps_the_episodes_of_other_users) {
   Stories stories(kBytes);
   stories.add("red", "shared", refused(1, "ann"));

@@ -110,17 +110,14 @@ BOOST_AUTO_TEST_CASE(a_rare_large_message_is_not_missed) {
 }
 
 BOOST_AUTO_TEST_CASE(last_values_are_bounded_by_size_and_age) {
-  LastValues values;
-  values.keep("slow", "slow", "kept", 1);
-  for (int i = 0; i < 1000; ++i) {
-    values.keep("fast", "fast", std::string(5000, 'x'), 2);
-    values.trim(4096, 2);
-  }
-  BOOST_TEST(values.find({"slow"}, 9).at(0)->payload == "kept");
-  for (int i = 0; i < 1000; ++i) values.keep("many", std::to_string(i), "", 3);
-  values.trim(4096, 3);
-  BOOST_TEST((values.bytes() <= 4096 && values.find({"slow"}, 9).empty()));
-  BOOST_TEST(values.find({}, 1).at(0)->topic == "999");
+  LastValues values(4096);
+  values.keep(kRed, "slow", "slow", "kept", 1);
+  for (int i = 0; i < 1000; ++i) values.keep(kRed, "fast", "fast", std::string(5000, 'x'), 2);
+  BOOST_TEST(values.find(kRed, {"slow"}, 9).at(0)->payload == "kept");
+  for (int i = 0; i < 1000; ++i) values.keep(kRed, "many", std::to_string(i), "", 3);
+  BOOST_TEST((values.bytes() <= 4096 && values.find(kRed, {"slow"}, 9).empty()));
+  BOOST_TEST(values.find(kRed, {}, 1).at(0)->topic == "999");
+  BOOST_TEST(values.find(kBlue, {}, 1).empty());
   values.trim(4096, 4 + Sampler::kAgeMaxMs);
   BOOST_TEST(values.bytes() == 0U);
 }
