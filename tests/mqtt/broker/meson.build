@@ -10,7 +10,7 @@ test('broker', executable('broker_test', files('acks_test.cc', 'admission_test.c
     'lease_barrier_test.cc', 'retained_order_test.cc', 'retained_races_test.cc',
     'restored_sessions_test.cc', 'stories_test.cc', 'traffic_test.cc',
     'delayed_test.cc', 'duplicates_test.cc', 'restart_test.cc',
-    'timing_wheel_test.cc', 'wakes_test.cc'),
+    'floods_test.cc', 'timing_wheel_test.cc', 'wakes_test.cc'),
   include_directories: root, dependencies: [broker_testing, boost_test]), timeout: 120)
 test('matrix', executable('matrix_test',
   files('matrix_test.cc', 'matrix_world.cc', 'room_test.cc', 'turns_test.cc',
