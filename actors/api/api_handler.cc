@@ -214,6 +214,7 @@ void ApiHandler::set_records(const records::Table& table, bool is_current) {
   const std::pair as_of(records::revision_of(table), is_current);
   awaits_records_ = !is_current && as_of.first == 0;
   if (std::exchange(stored_as_of_, as_of) == as_of) return;
+  creations_.take_ended(table);
   stored_.clear();
   revoked_ = auth::revoked_tokens(table);
   if (records::is_unconfirmed(table)) return;
@@ -245,8 +246,11 @@ ApiHandler::Reply ApiHandler::token_of(const Request& request) const {
     token = logins_.find(hash);
   }
   if (token == nullptr) return {};
-  return token->has_expired(wall_ms_) ? now(unauthorized("the token has expired"))
-                                      : Reply{{}, {}, nullptr, *token};
+  if (token->has_expired(wall_ms_)) return now(unauthorized("the token has expired"));
+  Reply reply{{}, {}, nullptr, *token};
+  // The other tokens end with their tenant, so only a request that waits can become outdated.
+  if (!token->is_person) reply.token->signed_ms = creations_.since_ms(token->tenant);
+  return reply;
 }
 
 /// Returns the token with this hash, or null. To resist timing attacks, it checks all tokens and
@@ -293,7 +297,7 @@ ApiHandler::Reply ApiHandler::identify(const Request& request) const {
             ? error_response(503, "no_majority", "this node cannot check the token's tenant now")
             : unauthorized("the token's tenant is disabled, or does not exist"));
   }
-  return reply;
+  return is_outdated(*token) ? now(outdated_response()) : reply;
 }
 
 ApiHandler::Reply ApiHandler::take(const Request& request) const {
@@ -355,6 +359,7 @@ bool ApiHandler::may_watch(std::string_view hash, std::string_view tenant) const
   const config::ApiToken* const token = logins_.find(hash) ? logins_.find(hash) : find(hash);
   return token != nullptr && !token->has_expired(wall_ms_) &&
          config::includes(token->role, config::Role::watch) && !is_in_doubt(*token) &&
+         !(token->is_person && is_outdated(*token)) &&
          (token->tenant.empty() || (token->tenant == tenant && is_active_(token->tenant)));
 }
 
@@ -368,6 +373,10 @@ ApiHandler::Reply ApiHandler::identify_for_metrics(const Request& request) const
     reply.response = lacks_role(*reply.token, config::Role::read);
   }
   return reply;
+}
+
+Response outdated_response() {
+  return unauthorized("the token is older than its tenant, or lacks the claim iat");
 }
 
 Response response_to(admin::Answer answer, const config::ApiToken& token, bool is_ctl) {

@@ -14,6 +14,7 @@
 #include "actors/http/exchange.h"
 #include "config/api_token.h"
 #include "mqtt/admin/operations/descriptor.h"
+#include "mqtt/auth/creations.h"
 #include "mqtt/auth/operator_logins.h"
 #include "mqtt/records/table.h"
 
@@ -66,6 +67,10 @@ class ApiHandler {
   /// True if a token with this hash may see the payloads of `tenant`, or of all tenants if that is
   /// empty. Used to recheck open streams after the tokens have changed.
   bool may_watch(std::string_view hash, std::string_view tenant) const;
+  /// True if the token of a request may be for an earlier tenant of that name.
+  bool is_outdated(const config::ApiToken& token) const {
+    return token.signed_ms < creations_.since_ms(token.tenant);
+  }
   /// The reply has a refusal, unless the request's token may read all tenants.
   Reply identify_for_metrics(const Request& request) const;
 
@@ -79,6 +84,7 @@ class ApiHandler {
   std::vector<config::ApiToken> tokens_;
   std::vector<config::ApiToken> stored_;
   std::vector<std::string> revoked_;  // hashes of tokens in files
+  auth::CreationWatch creations_;
   // The revision of the records from which stored_ was loaded, and whether they were up to date.
   std::pair<std::uint64_t, bool> stored_as_of_;
   mutable auth::OperatorLogins logins_;  // remembers the tokens that it has checked
@@ -87,6 +93,8 @@ class ApiHandler {
   bool awaits_records_ = false;  // it has none, but the cluster may
 };
 
+/// The refusal of a token for which ApiHandler::is_outdated() holds.
+Response outdated_response();
 /// Builds the response for this token. It has payloads only if the token's role includes `watch`.
 Response response_to(admin::Answer answer, const config::ApiToken& token, bool is_ctl = false);
 /// The HTTP headers, including line breaks, that tell the operators' page the role and tenant of

@@ -133,7 +133,7 @@ std::optional<broker::ClientCertificate> ConnectionActor::certificate() const {
   if (shown == nullptr) return std::nullopt;
   return broker::ClientCertificate{net::text_of_name(X509_get_subject_name(shown)),
                                    net::text_of_name(X509_get_issuer_name(shown)),
-                                   net::expiry_of(shown)};
+                                   net::expiry_of(shown), net::start_of(shown)};
 }
 
 bool ConnectionActor::is_revoked() const { return listener_.revokes(transport_); }

@@ -186,6 +186,11 @@ void Monitor::complete() {
   const admin::Statistics::Round round = statistics_.complete(measure_process());
   for (const auto& [name, change] : round.changed)
     note_drops(std::string(name), change.second, *change.first);
+  for (const std::string& name : round.ended) {
+    node_.readings.erase(name);
+    const std::lock_guard lock(sys_->mutex);
+    sys_->by_tenant.erase(name);
+  }
   for (const auto& [name, one] : round.readings) node_.readings.set(name, one);
   note_disks();
   publish_sys(round.changed);

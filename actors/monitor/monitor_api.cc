@@ -114,8 +114,12 @@ std::size_t Monitor::waiting_questions() const {
 
 void Monitor::begin_turns(api::Turns& turns) {
   enter();
-  while (const std::optional<std::uint64_t> number = turns.next())
-    send(node_.admin, std::move(questions_.at(*number).asked));
+  while (const std::optional<std::uint64_t> number = turns.next()) {
+    OpenQuestion& question = questions_.at(*number);
+    api_handler_.is_outdated(question.token)
+        ? send(caf::actor_cast<caf::actor>(address()), ApiAnswered{*number, admin::Refused{}})
+        : send(node_.admin, std::move(question.asked));
+  }
 }
 
 /// The request keeps its place until its response has left. That bounds the memory of the responses
@@ -124,8 +128,11 @@ void Monitor::answered(ApiAnswered& answered) {
   const auto found = questions_.extract(answered.number);
   if (found.empty() || !http_) return;
   const OpenQuestion& question = found.mapped();
+  follow_stored_tokens();
   http_->answer(answered.number,
-                api::response_to(std::move(answered.answer), question.token, question.is_ctl),
+                api_handler_.is_outdated(question.token)
+                    ? api::outdated_response()
+                    : api::response_to(std::move(answered.answer), question.token, question.is_ctl),
                 [this, turns = question.turns, tenant = question.token.tenant] {
                   turns->finish(tenant);
                   if (http_) begin_turns(*turns);

@@ -42,7 +42,8 @@ void SysTopics::take(const admin::TenantSummary& tenant, const SysNode* node,
   number("clients/active", connected);
   number("clients/inactive", offline);
   number("clients/maximum", most_clients_);
-  number("clients/expired", tenant.led.expired);
+  number("clients/expired",
+         tenant.led.expired - std::min(tenant.led.expired, tenant.expired_before));
   number("messages/received", traffic.packets_received);
   number("messages/sent", traffic.packets_sent);
   const std::uint64_t stored = tenant.led.messages + tenant.retained.messages;

@@ -217,6 +217,10 @@ std::int64_t expiry_of(const X509* certificate) {
   return seconds_of(X509_get0_notAfter(certificate));
 }
 
+std::int64_t start_of(const X509* certificate) {
+  return seconds_of(X509_get0_notBefore(certificate));
+}
+
 std::string text_of_name(const X509_NAME* name) {
   const std::unique_ptr<BIO, FreeBy<BIO_free>> out(BIO_new(BIO_s_mem()));
   if (!out || X509_NAME_print_ex(out.get(), name, 0, XN_FLAG_RFC2253 & ~ASN1_STRFLGS_ESC_MSB) <= 0)

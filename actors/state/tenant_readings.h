@@ -14,6 +14,10 @@ class SharedTenantReadings {
     const std::lock_guard lock(mutex_);
     all_[std::string(tenant)] = readings;
   }
+  void erase(const std::string& tenant) {
+    const std::lock_guard lock(mutex_);
+    all_.erase(tenant);
+  }
   void clear() {
     const std::lock_guard lock(mutex_);
     all_.clear();

@@ -12,6 +12,7 @@
 #include "mqtt/admin/shared_users.h"
 #include "mqtt/admin/tenant_limits.h"
 #include "mqtt/problems/mutes.h"
+#include "mqtt/records/cost.h"
 #include "mqtt/records/notes.h"
 #include "mqtt/records/state.h"
 
@@ -266,6 +267,35 @@ static auto with_accounts(const Node& node, const std::string& tenant, auto use)
                       tenant, [&node] { return node.random(); }});
 }
 
+/// Holds the room for the changes of a tenant's token until `by` is answered. Only new users need a
+/// part of the tenant's share: bans and changes may use its allowance, and taking away needs none.
+Status OwnOperations::reserve_records(const Question& command, const records::Changes& changes,
+                                      Requester& by) {
+  const auto* const change = command.get_if<ChangeUser>();
+  const bool takes_away = command.is<DeleteUser>() ||
+                          (change != nullptr && change->roles == "-" && change->keep_old.empty() &&
+                           (change->client_id + change->hash + change->certificate).empty() &&
+                           !change->generate && !change->access_token);
+  if (by.tenant.empty() || takes_away) return {};
+  const auto growth =
+      std::make_shared<const tenant::Amount>(records::growth_by(changes, *node_.records()));
+  if (*growth == tenant::Amount{}) return {};
+  std::erase_if(reserved_, [](const auto& one) { return one.second.expired(); });
+  tenant::Amount wanted = *growth;
+  for (auto [at, end] = reserved_.equal_range(by.tenant); at != end; ++at)
+    wanted += *at->second.lock();
+  const tenant::Room room = node_.budgets().room(by.tenant, tenant::Place::everywhere);
+  const bool adds_users = command.is<AddUser>() || command.is<ImportUsers>();
+  if (!wanted.fits(adds_users ? room.share : room.share + room.allowance)) {
+    return Error{"the tenant " + by.tenant +
+                 " has no room for this in its share of disk or memory (node.queue_memory_bytes); "
+                 "see `usage`"};
+  }
+  reserved_.emplace(by.tenant, growth);
+  by.reply = [held = growth, reply = by.reply](Answer answer) { reply(std::move(answer)); };
+  return {};
+}
+
 void OwnOperations::use_records(Question question, const Requester& by) {
   if (with_password(question) != nullptr) {
     calls_.command({Executor::hasher}, question, [this, question, by](const Answer& hash) mutable {
@@ -284,6 +314,8 @@ void OwnOperations::use_records(Question question, const Requester& by) {
     if (done.is<Refused>()) return by.reply(std::move(done));
     Requester advised = by;
     advised.reply = advising_on_shared_users(calls_, question, changes, by.reply);
+    if (const Status room = reserve_records(question, changes, advised); !room)
+      return by.reply(Refused{room.error().message});
     const auto commit = [this, question, changes, done, tenant = by.tenant,
                          revision = records::revision_of(*node_.records())](Reply reply) mutable {
       // The trial takes time, in which a user may have got the role that this deletes.

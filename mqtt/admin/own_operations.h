@@ -2,6 +2,7 @@
 // make some calls, one after the other.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <span>
 #include <string>
@@ -67,6 +68,7 @@ class OwnOperations {
   void publish(const std::string& tenant, std::span<Message> messages, const Requester& by,
                AnswerOf answer_of);
   void end_session(const ClientName& name, bool is_known, const Reply& reply);
+  Status reserve_records(const Question& command, const records::Changes& changes, Requester& by);
 
   const Node& node_;
   Host& host_;
@@ -74,6 +76,8 @@ class OwnOperations {
   StatusRounds& status_;
   client::Publishers publishers_;
   std::vector<std::unique_ptr<client::OperatorClient>> clients_;
+  /// The growth of each tenant's records by the commands that are under way.
+  std::multimap<std::string, std::weak_ptr<const tenant::Amount>> reserved_;
   bool is_stopped_ = false;
   std::uint64_t sink_test_ = 0;  // the call of the latest test of a sink
 };

@@ -277,7 +277,7 @@ class SetUpRun {
     }
     is_news_ |= step.changes() && !is_in_range;
     return setup::record(step, is_whole, *present_.users->with(node_.records()), *present_.file,
-                         changes_);
+                         node_.wall_ms(), changes_);
   }
 
   Status commit() {

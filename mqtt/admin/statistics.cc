@@ -28,6 +28,7 @@ Statistics::Wanted Statistics::begin_round() {
 
 bool Statistics::take(LoopReport report) {
   const std::size_t index = report.loop;
+  forget_ended_tenants();
   take_tenants(report, summary_, before_);
   std::ranges::move(report.sys_tenants, std::back_inserter(sys_readers_));
   loops_[index] = std::move(report);
@@ -36,9 +37,23 @@ bool Statistics::take(LoopReport report) {
 
 bool Statistics::take(StoreReport report) {
   const std::size_t index = report.store - 1U;  // the meta store has no stats
+  forget_ended_tenants();
   take_tenants(report, summary_, before_);
   stores_[index] = std::move(report);
   return has_answered(loops_.size() + index);
+}
+
+/// It goes before each report, because that may have the first counts of a new tenant.
+void Statistics::forget_ended_tenants() {
+  for (const std::string& tenant : creations_.take_ended(*node_.records())) forget(tenant);
+}
+
+void Statistics::forget(const std::string& tenant) {
+  const auto found = summary_.tenants.find(tenant);
+  if (found == summary_.tenants.end()) return;
+  restart_counters(found->second);
+  before_[found->first] = {&found->second, found->second};
+  ended_.insert(tenant);
 }
 
 bool Statistics::has_answered(std::size_t index) {
@@ -60,15 +75,29 @@ void Statistics::add_to(problem::Readings& readings) const {
 Statistics::Round Statistics::complete(Process process) {
   add_drops(process.drops, summary_, before_);
   sum_up(loops_, stores_, summary_);
-  Round round{std::exchange(before_, {})};
+  const records::TableRef table = node_.records();
+  for (const auto& [name, change] : before_) {  // its last counts come after its deletion
+    if (auth::is_deleted_tenant(table->find(records::key_of(records::Kind::tenant, name))))
+      forget(std::string(name));
+  }
+  Round round{.changed = std::exchange(before_, {}), .ended = std::exchange(ended_, {})};
   for (const auto& [name, change] : round.changed) {
     const TenantSummary& now = *change.first;
     now.stats.clients > 0 ? void(fleets_[name] = now.stats.clients) : void(fleets_.erase(name));
+    // Readings make a name known, which one of a forgotten tenant must not stay.
+    if (creations_.since_ms(name) != 0 && now.stats.clients_total + now.inboxes.sessions +
+                                                  now.queues.queues + now.retained.messages ==
+                                              0) {
+      round.ended.emplace(name);
+      continue;
+    }
     const session::Counters& traffic = now.stats.traffic;
     round.readings[std::string(name)] = {
-        now.retained.messages, now.retained.bytes,      now.stats.clients,
-        counts_since_ms_,      now.stats.clients_total, traffic.publishes_received,
-        traffic.deliveries,    traffic.bytes_received,  traffic.bytes_sent};
+        now.retained.messages,   now.retained.bytes,
+        now.stats.clients,       std::max(counts_since_ms_, creations_.since_ms(name)),
+        now.stats.clients_total, traffic.publishes_received,
+        traffic.deliveries,      traffic.bytes_received,
+        traffic.bytes_sent};
   }
   add_to_history(process.stats);
   round.history = std::make_shared<const std::vector<NodeStats>>(history_);

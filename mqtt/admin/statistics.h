@@ -16,6 +16,7 @@
 #include "mqtt/admin/node.h"
 #include "mqtt/admin/operations/overview.h"
 #include "mqtt/admin/stats.h"
+#include "mqtt/auth/creations.h"
 #include "mqtt/journal/entry.h"
 #include "mqtt/problems/readings.h"
 
@@ -40,6 +41,8 @@ class Statistics {
   struct Round {
     TenantsBefore changed;
     ReadingsByTenant readings{};  ///< of those tenants
+    /// Tenants whose earlier readings and values of $SYS are void. Erase them first.
+    auth::TenantNames ended{};
     std::shared_ptr<const std::vector<NodeStats>> history{};
     std::shared_ptr<const std::vector<tenant::BudgetOutlook>> outlook{};
   };
@@ -70,6 +73,8 @@ class Statistics {
 
  private:
   bool has_answered(std::size_t index);
+  void forget_ended_tenants();
+  void forget(const std::string& tenant);
   void add_to_history(NodeStats stats);
   std::vector<tenant::BudgetOutlook> outlook_of(const Process& process);
 
@@ -85,6 +90,8 @@ class Statistics {
   TenantsBefore before_;                              // of this round
   std::map<std::string_view, std::uint64_t> fleets_;  // the clients of each tenant that has any
   std::vector<std::string> sys_readers_;
+  auth::CreationWatch creations_;
+  auth::TenantNames ended_;  // in this round
   tenant::Outlook outlook_;
   std::vector<NodeStats> history_;  // ends with the current values
   journal::Minute totals_;

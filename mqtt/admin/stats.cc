@@ -1,5 +1,7 @@
 #include "mqtt/admin/stats.h"
 
+#include <utility>
+
 #include "config/base/store_kind.h"
 
 namespace skald::admin {
@@ -63,6 +65,15 @@ void add_drops(const mqtt::DropsByTenant& drops, NodeSummary& to, TenantsBefore&
   for (const auto& one : drops.tenants)
     change_tenant(one.first, to, before,
                   [&](TenantSummary& own) { own.stats.traffic.dropped += one.second; });
+}
+
+void restart_counters(TenantSummary& tenant) {
+  const TenantStats old = std::exchange(tenant.stats, {});
+  for (const auto gauge :
+       {&TenantStats::clients, &TenantStats::own_clients, &TenantStats::in_memory_sessions,
+        &TenantStats::subscriptions, &TenantStats::shared})
+    tenant.stats.*gauge = old.*gauge;
+  tenant.expired_before = tenant.led.expired;
 }
 
 void sum_up(const std::vector<LoopReport>& loops, const std::vector<StoreReport>& stores,

@@ -73,6 +73,7 @@ struct StoreReport {
 struct TenantSummary : InboxStats {
   TenantStats stats;  ///< its drops include those of stores, bridges and sinks
   retain::StateMachine::Usage retained;
+  std::uint64_t expired_before = 0;  ///< the part of `led.expired` from earlier tenants of its name
 
   std::uint64_t dropped() const { return stats.traffic.dropped.total(); }
   std::uint64_t subscriptions() const { return stats.subscriptions + inboxes.subscriptions; }
@@ -103,6 +104,8 @@ using TenantsBefore = std::map<std::string_view, std::pair<const TenantSummary*,
 void take_tenants(LoopReport& report, NodeSummary& to, TenantsBefore& before);
 void take_tenants(StoreReport& report, NodeSummary& to, TenantsBefore& before);
 void add_drops(const mqtt::DropsByTenant& drops, NodeSummary& to, TenantsBefore& before);
+/// Sets the tenant's counters to 0. They stay in the sums of the node.
+void restart_counters(TenantSummary& tenant);
 /// Sums all else anew. Requires: one report from each loop and store.
 void sum_up(const std::vector<LoopReport>& loops, const std::vector<StoreReport>& stores,
             NodeSummary& sum);

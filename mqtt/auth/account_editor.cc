@@ -8,6 +8,7 @@
 #include "config/definition.h"
 #include "config/keys.h"
 #include "mqtt/auth/confinement.h"
+#include "mqtt/auth/creations.h"
 #include "mqtt/auth/json.h"
 #include "mqtt/auth/listed_names.h"
 #include "mqtt/auth/role.h"
@@ -241,6 +242,9 @@ Status AccountEditor::set_user(const UserEdit& edit, Exists exists) {
   if (const std::string listed = listed_user_key(who->tenant, who->user);
       table_.find(listed) == kHidStoredUser)
     replace(listed, std::string(kHadRules));
+  if (!before && user.deleted_ms != 0)
+    set_creation(table_, who->tenant, who->user,
+                 {since_ms_of(wall_.of(user.deleted_ms) + 1, wall_ms_)}, changes_);
   replace_user(table_, key, user.encode(level_), changes_);
   return {};
 }
@@ -274,6 +278,8 @@ Status AccountEditor::delete_user(const std::string& login, bool forgets, std::u
     const bool was_listed = erase(listed_user_key(who->tenant, who->user), "user", login).ok();
     if (table_.find(key).empty())
       return was_listed ? Status() : about("user", login, "does not exist");
+    if (const std::string added = creation_key(who->tenant, who->user); !table_.find(added).empty())
+      changes_.push_back({added});
     replace_user(table_, key, "", changes_);
     return {};
   }
@@ -352,6 +358,10 @@ Status AccountEditor::add_tenant(const std::string& name) {
     return about("tenant", name, "exists already");
   }
   replace(key, std::string(kTenantEnabled));
+  if (Creation next = creation_of(table_, name); next.since_ms != 0 || !state.empty()) {
+    next.since_ms = since_ms_of(next.since_ms, wall_ms_);
+    set_creation(table_, name, {}, next, changes_);
+  }
   return erase_tokens_of(name);
 }
 
@@ -390,6 +400,12 @@ Status AccountEditor::delete_tenant(const std::string& name, bool forgets) {
     return true;
   });
   if (!table_.find(limits_key(name)).empty()) replace(limits_key(name), "");
+  table_.scan(records::key_of(Kind::setting, "mute/"), {}, [&](std::string_view mute, auto) {
+    if (mute.substr(mute.find('/', mute.find('/') + 1) + 1).starts_with(name + "/"))
+      changes_.push_back({records::key_of(Kind::setting, mute)});  // mqtt/problems/mutes.h
+    return true;
+  });
+  set_creation(table_, name, {}, {wall_ms_ + 1, forgets}, changes_);
   std::string mark(kTenantDeleted);
   mark.append(" ").append(std::to_string(records::version_of(table_)));
   replace(key, mark.append(forgets ? kTenantForgets : ""));

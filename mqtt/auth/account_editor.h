@@ -13,6 +13,7 @@
 #include <string_view>
 
 #include "config/api_token.h"
+#include "config/base/wall_time.h"
 #include "config/options.h"
 #include "mqtt/auth/bans.h"
 #include "mqtt/auth/directory.h"
@@ -71,6 +72,11 @@ class AccountEditor {
   /// Restricts the edits of users and bans to `tenant`, which a login without a tenant then means.
   /// An empty name restricts nothing.
   void confine_to(std::string tenant) { only_tenant_ = std::move(tenant); }
+  /// The time of the edits, from which tenants and users of reused names count (creations.h).
+  void set_time(std::uint64_t now_ms, WallTime wall) {
+    wall_ms_ = wall.of(now_ms);
+    wall_ = wall;
+  }
   /// The name with which the user that an edit calls `login` logs in.
   Result<std::string> login_of(std::string login) const;
 
@@ -85,8 +91,8 @@ class AccountEditor {
   /// Like add_tenant(), but accepts one that exists. It then no longer depends on files.
   Status keep_tenant(const std::string& name);
   Status enable_tenant(const std::string& name, bool enabled);
-  /// Deletes the tenant and its limits, like delete_user(), and marks it for the cluster to purge
-  /// (mqtt/stores/cleanups.h). Fails while the tenant has users.
+  /// Deletes the tenant with its limits and mutes, like delete_user(), and marks it for the cluster
+  /// to purge (mqtt/stores/cleanups.h). Fails while the tenant has users.
   Status delete_tenant(const std::string& name, bool forgets = false);
   /// For the last four, see config::restrictions_text().
   Status add_token(const std::string& name, const std::string& role, const std::string& hash,
@@ -130,6 +136,8 @@ class AccountEditor {
   const config::Options& files_;
   const std::uint32_t level_;
   std::string only_tenant_;
+  std::uint64_t wall_ms_ = 0;
+  WallTime wall_;
   records::Changes changes_;
   std::optional<std::size_t> held_;  // only_tenant_'s records, once check_share() has counted them
   bool has_disabled_ = false;

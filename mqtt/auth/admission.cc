@@ -41,10 +41,10 @@ Admission examine(const Directory& directory, const codec::Connect& connect, con
     return result;
   }
   if (origin.certified_user || origin.anonymous == config::Anonymous::unrestricted) {
-    result.identity =
-        origin.certified_user
-            ? directory.identify({.credential = kByCertificate, .user = *origin.certified_user})
-            : directory.unrestricted();
+    result.identity = origin.certified_user ? directory.identify({.credential = kByCertificate,
+                                                                  .user = *origin.certified_user,
+                                                                  .signed_ms = origin.certified_ms})
+                                            : directory.unrestricted();
     if (result.identity != nullptr) result.outcome = Admission::Outcome::admit;
     return result;
   }

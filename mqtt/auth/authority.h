@@ -33,6 +33,7 @@ struct Origin {
   std::optional<std::string> certified_user{};
   /// If not empty, the client can only be the user with this StoredUser::fingerprint.
   std::string fingerprint{};
+  std::uint64_t certified_ms = kNotSigned;  ///< the wall time from which its certificate is valid
 };
 
 /// The client id prefix of the node's internal clients, such as bridges. The prefix itself grants

@@ -10,13 +10,6 @@ namespace {
 
 constexpr Format kBan{1, "ban"};
 
-std::string ban_key(std::string_view kind, std::string_view tenant, std::string_view name) {
-  return records::key_of(records::Kind::ban, kind.substr(0, 1))
-      .append(tenant)
-      .append("/")
-      .append(name);
-}
-
 std::string networks_key() { return records::key_of(records::Kind::ban, "a"); }
 
 std::string network_key(const config::Networks::Bits& address, unsigned prefix) {
@@ -35,6 +28,13 @@ bool has_ban(const records::Table& table, const std::string& key, std::uint64_t 
 }
 
 }  // namespace
+
+std::string ban_key(std::string_view kind, std::string_view tenant, std::string_view name) {
+  return records::key_of(records::Kind::ban, kind.substr(0, 1))
+      .append(tenant)
+      .append("/")
+      .append(name);
+}
 
 Ban Ban::decode(std::string_view value) {
   Ban ban;
@@ -76,19 +76,6 @@ bool is_client_banned(const records::Table& table, std::string_view tenant, std:
   return table.count(records::Kind::ban) > 0 &&
          (has_ban(table, ban_key("client", tenant, client_id), now_ms) ||
           has_ban(table, ban_key("user", tenant, user), now_ms));
-}
-
-std::vector<std::string> ban_keys_of(const records::Table& table, std::string_view tenant,
-                                     std::size_t most) {
-  std::vector<std::string> keys;
-  for (const char* kind : {"client", "user"}) {
-    table.scan(ban_key(kind, tenant, ""), {}, [&](std::string_view name, std::string_view) {
-      if (keys.size() == most) return false;
-      keys.push_back(records::key_of(records::Kind::ban, name));
-      return true;
-    });
-  }
-  return keys;
 }
 
 }  // namespace skald::auth

@@ -9,7 +9,6 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "config/base/result.h"
 #include "mqtt/records/table.h"
@@ -39,8 +38,7 @@ struct Ban {
 bool is_address_banned(const records::Table& table, std::string_view address, std::uint64_t now_ms);
 bool is_client_banned(const records::Table& table, std::string_view tenant, std::string_view user,
                       std::string_view client_id, std::uint64_t now_ms);
-/// The keys of at most `most` bans of the tenant's client ids and users.
-std::vector<std::string> ban_keys_of(const records::Table& table, std::string_view tenant,
-                                     std::size_t most);
+/// The key of a ban of the kind "client" or "user".
+std::string ban_key(std::string_view kind, std::string_view tenant, std::string_view name);
 
 }  // namespace skald::auth

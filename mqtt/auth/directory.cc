@@ -5,6 +5,7 @@
 
 #include "config/base/assert.h"
 #include "config/base/text.h"
+#include "mqtt/auth/creations.h"
 #include "mqtt/auth/listed_names.h"
 #include "mqtt/auth/role.h"
 #include "mqtt/records/state.h"
@@ -316,6 +317,7 @@ const char* Directory::why_barred(const Identity& identity, std::string_view cli
   }
   const Policy policy = policy_of_user(identity);
   if (policy.why_none != nullptr) return policy.why_none;
+  if (const char* why = why_outdated(*records_, identity)) return why;
   const std::optional<StoredUser> user = stored_user(identity.tenant, identity.user);
   if (user && !user->client_id.empty() && user->client_id != client_id)
     return "the user is bound to another client identifier";
@@ -357,8 +359,10 @@ IdentityRef Directory::identify(Claims claims) const {
       claims.user = written.user;
     }
   }
+  const std::uint64_t signed_ms = claims.signed_ms;
   Result<Identity> identity = make_identity(std::move(claims));
   if (!identity) return nullptr;
+  identity->signed_ms = signed_ms;
   identity->bare_name = std::move(bare_name);
   return std::make_shared<const Identity>(std::move(*identity));
 }

@@ -22,6 +22,9 @@ inline constexpr std::string_view kDefaultTenant = "default";
 /// hash. They tell how the client was authenticated.
 enum Voucher : std::uint64_t { kByCertificate = 1, kByToken = 2, kByService = 3 };
 
+/// The value of `signed_ms` for a login that its source has just confirmed.
+inline constexpr std::uint64_t kNotSigned = UINT64_MAX;
+
 /// The user of all clients of a listener with `anonymous = "unrestricted"`. It may do everything
 /// within its tenant. Nobody can log in with this name.
 inline constexpr std::string_view kUnrestrictedUser = "$unrestricted";
@@ -49,7 +52,8 @@ struct Claims {
   std::string user{};  // empty means anonymous, which only an HTTP service may report
   // Permissions that came with the login. If null, the rules configured for the user apply.
   GivenRulesRef rules{};
-  std::uint64_t lasts_ms = 0;  // the connection ends after this time; 0: never
+  std::uint64_t lasts_ms = 0;            // the connection ends after this time; 0: never
+  std::uint64_t signed_ms = kNotSigned;  // becomes Identity::signed_ms
 };
 
 /// An authenticated client. It is immutable, so all clients that log in with the password of
@@ -67,6 +71,8 @@ struct Identity {
   ClientKind kind = ClientKind::network;
   /// The `default_role` of the client's listener, whose options last as long as the node.
   std::string_view listener_role{};
+  /// The wall time at which its token or certificate was issued; 0 if the token does not tell.
+  std::uint64_t signed_ms = kNotSigned;
 
   bool is_own() const { return kind != ClientKind::network; }
 };

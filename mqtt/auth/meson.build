@@ -7,7 +7,7 @@ xcrypt = dependency('libxcrypt')  # for bcrypt
 gsasl = dependency('libgsasl')
 auth_lib = static_library('skald_auth',
   files('login_dialect.cc', 'operator_logins.cc',
-    'explain.cc', 'emqx_users.cc', 'listed_names.cc',
+    'explain.cc', 'emqx_users.cc', 'listed_names.cc', 'creations.cc',
         'admission.cc', 'answer_memory.cc', 'base64.cc', 'directory.cc', 'failure_limiter.cc',
         'filters.cc', 'login_scheduler.cc', 'given_rules.cc', 'identity.cc', 'authorizer.cc',
         'jwks_cache.cc', 'key_set.cc', 'load_directory.cc', 'login_answer.cc', 'login_memory.cc',

@@ -38,6 +38,7 @@ const char* OperatorLogins::read_person(const std::string& token, const Claims& 
   if (to.expires_s == 0) return "the token has no expiry time (exp)";
   to.name = config::escaped(whole_characters(claims.user, kNameBytesMax));
   to.tenant = claims.tenant.value_or("");
+  to.signed_ms = claims.signed_ms;
   const json_t* const held = member_of(json.get(), options_.login_role.c_str());
   for (const config::Role role : {config::Role::operate, config::Role::watch, config::Role::read}) {
     const std::string name(config::name_of(to.role = role));

@@ -63,7 +63,7 @@ LoginAnswer TokenRules::read(std::string_view payload, std::uint64_t now_ms) con
   const std::string user(text_of(claim(options_.user_claim)));
   if (user.empty()) return refused("the token names no user");
   return read_claims(
-      {.credential = kByToken, .user = user},
+      {.credential = kByToken, .user = user, .signed_ms = numeric_date_ms(claim("iat"))},
       {.tenant = claim(options_.tenant_claim), .acl = claim("acl"), .end = claim("exp")}, now_ms);
 }
 

@@ -37,6 +37,10 @@ class Tracker {
 
   /// Takes the symptoms since the last call, and returns the problems. Call it once a second.
   std::vector<Problem> look(std::vector<Symptom> symptoms, Time now);
+  void forget_if(auto is_gone) {
+    for (Table* table : {&subjects_, &causes_})
+      std::erase_if(*table, [&is_gone](const auto& one) { return is_gone(one.first.tenant); });
+  }
 
  private:
   struct Affected {

@@ -82,6 +82,7 @@ Watch::Ready Watch::look(Readings now) {
   add_node_symptoms(name_, before_, now, symptoms);
   add_shared_symptoms(now, symptoms);
   add(symptoms.take());
+  if (now.records) forget_ended_tenants(*now.records);
   own_[kRefuted] = refutations_.take(symptoms_, now.now.steady_ms);
   Refutations::apply(entries(kRefuted), symptoms_);
   const std::vector<Problem> own = tracker_.look(std::exchange(symptoms_, {}), now.now);
@@ -98,6 +99,19 @@ Watch::Ready Watch::look(Readings now) {
   if (!is_in_doubt) report(ready, now);
   before_ = std::move(now);
   return ready;
+}
+
+void Watch::forget_ended_tenants(const records::Table& records) {
+  const auth::TenantNames ended = creations_.take_ended(records);
+  const auto has_ended = [&ended](const std::string& tenant) { return ended.contains(tenant); };
+  if (!ended.empty()) {
+    tracker_.forget_if(has_ended);
+    fleets_.forget_if(has_ended);
+  }
+  std::erase_if(symptoms_, [&](const Symptom& one) {
+    return has_ended(one.key.tenant) || auth::is_deleted_tenant(records.find(records::key_of(
+                                            records::Kind::tenant, one.key.tenant)));
+  });
 }
 
 // -- other nodes
@@ -207,6 +221,8 @@ std::vector<Change> Watch::merge(const std::vector<Problem>& own, const Readings
   for (const Problem& one : own) unite(all, self_, one);
   for (const auto& [node, other] : others_) {
     for (const Problem& one : other.report.problems) {
+      // That node may not know yet that the tenant has ended.
+      if (one.since_ms < creations_.since_ms(one.key.tenant)) continue;
       if (other.report.is_sound || !blames_others(one.key.kind) || all.contains(one.key))
         unite(all, node, one);
     }

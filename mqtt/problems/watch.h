@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "config/base/result.h"
+#include "mqtt/auth/creations.h"
 #include "mqtt/problems/readings.h"
 #include "mqtt/problems/refutations.h"
 
@@ -94,6 +95,7 @@ class Watch {
   void compare(Other& other) const;
   void hear(Entry entry, const std::map<NodeId, std::string_view>& values);
   std::vector<std::string> take_settings(const Digests& digests);
+  void forget_ended_tenants(const records::Table& records);
   void add_shared_symptoms(const Readings& now, Symptoms& to);
   void tell(std::vector<Problem> own, const Readings& now);
   std::vector<Change> merge(const std::vector<Problem>& own, const Readings& now);
@@ -106,6 +108,7 @@ class Watch {
   const std::uint64_t started_ms_;
   std::vector<Symptom> symptoms_;
   Readings before_;
+  auth::CreationWatch creations_;
   Tracker tracker_;
   Fleets fleets_;
   Refutations refutations_;

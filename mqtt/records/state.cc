@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "config/base/coding.h"
+#include "mqtt/records/cost.h"
 
 namespace skald::records {
 
@@ -46,13 +47,22 @@ Verdict State::check(const Changes& changes) const {
   return Verdict::done;
 }
 
+void State::set(std::string_view key, std::string_view value) {
+  const std::string_view old = table_.find(key);
+  if (const std::string_view payer = payer_of(key, old); !payer.empty() && !old.empty())
+    *ledger_.of(payer) -= cost_of(key, old);
+  if (const std::string_view payer = payer_of(key, value); !payer.empty() && !value.empty())
+    *ledger_.of(payer) += cost_of(key, value);
+  table_.set(key, value);
+}
+
 Verdict State::apply(const Command& command, std::vector<range::Write>& writes) {
   Reader last(table_.find(node_key(command.node)));
   if (const std::uint64_t number = last.be64(); command.number <= number) {
     return command.number == number ? static_cast<Verdict>(last.u8()) : Verdict::conflict;
   }
   const auto set = [&](const std::string& key, const std::string& value) {
-    table_.set(key, value);
+    State::set(key, value);
     writes.push_back({value.empty() ? range::Write::Kind::erase : range::Write::Kind::put,
                       std::string(kStoredPrefix) + key, value});
   };
@@ -83,7 +93,7 @@ Verdict State::apply(const Command& command, std::vector<range::Write>& writes) 
 Status State::load(const range::Record& record) {
   const std::string_view key = record.key.substr(kStoredPrefix.size());
   if (!has_kind(key)) return Error{"dist: a record of operators is of an unknown kind"};
-  table_.set(key, record.value);
+  set(key, record.value);
   return {};
 }
 

@@ -12,6 +12,7 @@
 #include "kv/range/state_machine.h"
 #include "mqtt/records/command.h"
 #include "mqtt/records/table.h"
+#include "mqtt/tenant/cost.h"
 
 namespace skald::records {
 
@@ -33,13 +34,17 @@ class State {
   Status load(const range::Record& record);
 
   const Table& table() const { return table_; }
+  /// What each tenant's records cost (cost.h).
+  tenant::Ledger& ledger() { return ledger_; }
   /// Returns a copy of the table, or null if no command has succeeded since the last call.
   TableRef take_news();
 
  private:
   Verdict check(const Changes& changes) const;
+  void set(std::string_view key, std::string_view value);
 
   Table table_;
+  tenant::Ledger ledger_;
   bool has_news_ = true;
 };
 

@@ -137,7 +137,7 @@ class Planner {
     for (const Step& step : steps_) {
       if (!step.changes() || step.id.kind > Kind::role) continue;
       records::Changes changes;
-      note(record(step, false, *users, *present_.file, changes));
+      note(record(step, false, *users, *present_.file, /*wall_ms=*/0, changes));
       for (const records::Change& one : changes) table->set(one.key, one.value);
     }
   }
@@ -213,11 +213,12 @@ std::vector<Id> pruned_by(const config::DefinitionsFile& wanted, const Definitio
 }
 
 Status record(const Step& step, bool is_whole, const auth::Directory& users, const File& file,
-              records::Changes& changes) {
+              std::uint64_t wall_ms, records::Changes& changes) {
   const records::Table& table = *users.records();
   if (step.id.kind >= Kind::sink && find(table, step.id) != step.before)
     return Error{step.id.title() + ": another command has changed it meanwhile; try again"};
   auth::AccountEditor editor(users, file.options, kOldestLevel);
+  editor.set_time(wall_ms, {});
   if (const Status may = edit_account(step, editor); !may) return may;
   std::ranges::move(editor.take_changes(), std::back_inserter(changes));
   Origin origin = origin_in(table, step.id);

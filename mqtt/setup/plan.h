@@ -43,7 +43,7 @@ std::vector<Id> pruned_by(const config::DefinitionsFile& wanted, const Definitio
 
 /// Appends the step's changes of records. `is_whole`: see Origin::is_applied.
 Status record(const Step& step, bool is_whole, const auth::Directory& users, const File& file,
-              records::Changes& changes);
+              std::uint64_t wall_ms, records::Changes& changes);
 
 /// For a tenant whose sessions get a shorter life: those that are offline for this long will end.
 std::optional<std::uint64_t> offline_s_ended_by(const Step& step);

@@ -6,7 +6,7 @@
 #include "kv/host/store_id.h"
 #include "kv/timing.h"
 #include "mqtt/auth/authority.h"
-#include "mqtt/auth/bans.h"
+#include "mqtt/auth/creations.h"
 #include "mqtt/auth/stored_user.h"
 #include "mqtt/cleanup_guards.h"
 #include "mqtt/records/notes.h"
@@ -225,14 +225,12 @@ void Cleanups::begin_round(Job& job) {
   dist_.store().request_here({leader()->id(), range::ReadRequest{}}, confirmed);
 }
 
-/// Erases some of the tenant's bans, and with the last ones its mark. Requires: is_marked(job).
+/// Erases some of the tenant's records, and with the last ones its mark. Requires: is_marked(job).
 void Cleanups::finish_purge(Job& job) {
-  constexpr std::size_t kBansAtOnce = 256;
+  constexpr std::size_t kRecordsAtOnce = 256;
   const std::string& tenant = job.order.selection.tenant;
-  records::Changes changes;
-  for (std::string& key : auth::ban_keys_of(*led_records(), tenant, kBansAtOnce))
-    changes.push_back({std::move(key)});
-  const bool is_last = changes.size() < kBansAtOnce;
+  records::Changes changes = auth::erase_accounts_of(*led_records(), tenant, kRecordsAtOnce);
+  const bool is_last = changes.size() < kRecordsAtOnce;
   const std::string_view purged =
       job.mark.ends_with(auth::kTenantForgets) ? "" : auth::kTenantPurged;
   changes.push_back({records::key_of(records::Kind::tenant, tenant),

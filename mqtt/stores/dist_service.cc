@@ -25,11 +25,15 @@ class DistService::DistReplica final : public host::Replica {
       : Replica(std::move(range)), service_(service), node_(service.node()) {}
 
  private:
-  void gone() override { charges_.take_back(); }
+  void gone() override {
+    charges_.take_back();
+    record_charges_.take_back();
+  }
   void applied() override {
     charges_.follow(routes_of(range()).ledger());
-    if (auto table = static_cast<DistMachine&>(range().machine()).records().take_news())
-      node_.publish_records(std::move(table));
+    records::State& records = static_cast<DistMachine&>(range().machine()).records();
+    record_charges_.follow(records.ledger());
+    if (auto table = records.take_news()) node_.publish_records(std::move(table));
     if (auto replaced = dispatch::take_routes(routes_of(range()), node_.receivers()))
       service_.replaced_.emplace_back(node_.now_us(), std::move(*replaced));
     if (range().applier().channels().ended() == ended_) return;
@@ -40,6 +44,7 @@ class DistService::DistReplica final : public host::Replica {
   DistService& service_;
   Node& node_;
   Charges charges_{service_};
+  Charges record_charges_{service_};
   std::map<NodeId, EpochNumber> ended_;  // as last passed to publish_ended()
 };
 

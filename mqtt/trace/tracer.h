@@ -76,6 +76,9 @@ class Tracer {
 
   /// Ends the traces that nobody reads any more.
   void tick();
+  void forget(std::string_view tenant) {
+    std::erase_if(traces_, [tenant](const Trace& one) { return one.subject.tenant == tenant; });
+  }
   bool empty() const { return traces_.empty(); }
 
  private:

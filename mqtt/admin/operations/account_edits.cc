@@ -43,6 +43,7 @@ struct Edits {
   std::uint64_t now_ms;
   WallTime wall;
   bool has_public_metrics;
+  bool admits_unlisted;
   std::string without_roles;  ///< what holds for a user without roles, in words
 
   static Answer done(const Status& status, const std::string& name, const std::string& what) {
@@ -89,6 +90,8 @@ struct Edits {
     }
     if (q.roles == "-") saved.text += "; it has the role none, and may do nothing";
     if (!edit.roles && is_new) saved.text += "; it has no role, so " + without_roles;
+    if (is_new && admits_unlisted && editor.is_deleted(q.name))
+      saved.text += "; earlier tokens and certificates with its name stay refused";
     const Status set = set_user(edit, generates, is_new ? Exists::no : Exists::yes, keep, saved);
     if (editor.has_disabled())
       saved.text += "; it is disabled, because its roles bound its client ids";
@@ -204,6 +207,7 @@ struct Edits {
 Answer edit_accounts(const Question& command, const Accounts& accounts, records::Changes& changes) {
   auth::AccountEditor editor(accounts.users, accounts.files, accounts.level);
   editor.confine_to(accounts.tenant);
+  editor.set_time(accounts.now_ms, accounts.wall);
   Answer answer = Refused{"no actor answers this"};
   const std::string& role = accounts.files.auth.default_role;
   Edits edit{editor,
@@ -211,6 +215,7 @@ Answer edit_accounts(const Question& command, const Accounts& accounts, records:
              accounts.now_ms,
              accounts.wall,
              accounts.files.admin.public_metrics,
+             accounts.users.admits_unlisted(),
              accounts.users.has_access_list() ? "it follows the ACL file"
              : accounts.users.default_roles().depend_on_listener()
                  ? "it gets the default role of its listener"

@@ -70,9 +70,19 @@ void LoopRules::take_records() {
                  records::revision_of(*table) != records::revision_of(*before.records());
   set_users(before.with(table));
   parts_.declared.follow_sinks();
-  // A later tenant of the same name must not see them.
-  const auto is_gone = [this](std::string_view tenant) {
-    return loop_.authority.is_deleted(tenant);
+  forget_ended_tenants(*table);
+}
+
+/// A later tenant of the same name must see nothing of them. The watch is kept with the stories,
+/// because those outlast the broker.
+void LoopRules::forget_ended_tenants(const records::Table& table) {
+  const auth::TenantNames ended = parts_.stories->creations().take_ended(table);
+  for (const std::string& tenant : ended) {
+    loop_.tracer.forget(tenant);
+    parts_.sys.forget(tenant);
+  }
+  const auto is_gone = [&](std::string_view tenant) {
+    return ended.contains(tenant) || loop_.authority.is_deleted(tenant);
   };
   parts_.stories->forget(is_gone);
   parts_.traffic.forget(is_gone);

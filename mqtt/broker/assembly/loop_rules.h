@@ -30,6 +30,7 @@ class LoopRules {
 
  private:
   void take_options(const config::Options& options);
+  void forget_ended_tenants(const records::Table& table);
   void set_users(const auth::DirectoryRef& users);
   void review_clients();
 

@@ -17,6 +17,7 @@
 #include <tuple>
 #include <vector>
 
+#include "mqtt/auth/creations.h"
 #include "mqtt/broker/monitoring/client_counts.h"
 #include "mqtt/publication.h"
 #include "mqtt/session/session.h"
@@ -53,6 +54,7 @@ class Stories {
   void forget(absl::FunctionRef<bool(std::string_view tenant)> is_gone) {
     pool_.erase_owners(is_gone);
   }
+  auth::CreationWatch& creations() { return creations_; }
   /// Forgets these clients, and the episodes of this user, unless it is empty.
   void forget(const std::string& tenant, const std::set<std::string>& ids, const std::string& user);
   std::vector<Episode> of(std::string_view tenant, std::string_view client_id) const;
@@ -80,6 +82,7 @@ class Stories {
   const bool is_on_;
   std::uint64_t forgotten_ = 0;
   tenant::FairPool<Key, std::vector<Episode>> pool_;  // the oldest episode first
+  auth::CreationWatch creations_;
 };
 
 }  // namespace skald::broker

@@ -34,6 +34,7 @@ class SysFeed {
   /// Keeps the values of this tenant from now on. Call it for each subscription to them.
   void follow(std::string_view tenant);
   std::vector<std::string> take_new_tenants() { return std::exchange(new_tenants_, {}); }
+  void forget(const std::string& tenant) { values_.erase(tenant); }
   void update(const SysUpdate& update);
   /// The current values that a new subscription gets.
   std::vector<mqtt::PublicationRef> matching(std::string_view tenant,

@@ -28,6 +28,7 @@ void MqttNode::Monitor::take(auto report) {
     const admin::Statistics::Round round = statistics_->complete(
         {std::exchange(drops_, {}), node_.totals_->usage().connections().use(), {}, own});
     View::Published& to = view_.published;
+    for (const std::string& name : round.ended) to.readings.erase(name);
     for (const auto& [name, one] : round.readings) to.readings[name] = one;
     to.answered_us = node_.scheduler_.now();
     to.history = round.history;

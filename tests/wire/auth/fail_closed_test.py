@@ -2,6 +2,7 @@
 denials. The rules themselves are in tests/scripts/access: taking_away.txt and roles.txt.
 Commands go to the first node, and clients to the last."""
 import pathlib
+import time
 
 from tests.wire.auth.guarded import subscribes, user
 from tests.wire.auth.stored_users import reason
@@ -91,7 +92,8 @@ def a_deleted_tenant_stays_out(fleet):
         fleet.ctl(f"tenant {words} shop")
     equal(fleet.reason("bob", tenant="shop"), NOT_AUTHORIZED)
     fleet.ctl("tenant add shop")
-    bob = fleet.node.client(**fleet.login("bob", tenant="shop"))
+    equal(fleet.reason("bob", tenant="shop"), NOT_AUTHORIZED, "a token of unknown age")
+    bob = fleet.node.client(**fleet.login("bob", tenant="shop", iat=time.time()))
     fleet.ctl("tenant delete shop")
     bob.expect_end(NOT_AUTHORIZED)
 
