@@ -242,6 +242,7 @@ void ClusterActor::show(StoreKind store, const std::shared_ptr<const balancers::
 void ClusterActor::tell_usage() {
   tenant::UsageExchange::tell(cluster_.gossip(), node_.usage.news(node_.clock.now_ms()));
   cluster_.gossip().set(tenant::StorageBudgets::kGossipKey, node_.budgets.report());
+  node_.budgets.await_only(cluster_.undrained_members());
 }
 
 void ClusterActor::learn_usage() {

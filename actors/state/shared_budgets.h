@@ -38,6 +38,10 @@ class SharedBudgets final : public tenant::StorageBudgets {
     const std::lock_guard lock(mutex_);
     StorageBudgets::hear(reports);
   }
+  void await_only(const std::set<NodeId>& awaited) override {
+    const std::lock_guard lock(mutex_);
+    StorageBudgets::await_only(awaited);
+  }
   std::vector<NodeBudgets> nodes() const override {
     const std::lock_guard lock(mutex_);
     return StorageBudgets::nodes();

@@ -18,6 +18,7 @@
 #include "config/options.h"
 #include "mqtt/tenant/totals.h"
 #include "mqtt/tenant/usage.h"
+#include "mqtt/tenant/user_rates.h"
 
 namespace skald::actors {
 
@@ -63,6 +64,11 @@ class TenantUsage final : public tenant::Totals {
              std::uint64_t now_ms) override {
     const std::lock_guard lock(mutex_);
     return usage_.spend(tenant, rate, amount, now_ms);
+  }
+  bool spend_of_user(std::string_view tenant, std::string_view user, std::uint64_t bytes,
+                     std::uint64_t per_second, std::uint64_t now_ms) override {
+    const std::lock_guard lock(mutex_);
+    return users_.spend(tenant, user, bytes, per_second, now_ms);
   }
 
   bool reserve(std::string_view tenant, Total total, std::uint64_t amount = 1,
@@ -119,6 +125,7 @@ class TenantUsage final : public tenant::Totals {
  private:
   std::mutex mutex_;
   tenant::Usage usage_;
+  tenant::UserRates users_;
 };
 
 }  // namespace skald::actors

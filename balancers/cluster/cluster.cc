@@ -478,6 +478,14 @@ std::int64_t Cluster::margin(NodeId without) const {
   return margin_of(landscapes_, states_.able(without));
 }
 
+gossip::Nodes Cluster::undrained_members() const {
+  gossip::Nodes all;
+  for (const KnownNode& one : peers_.members()) {
+    if (!controls_.drain_rate(one.node)) all.insert(one.node);
+  }
+  return all;
+}
+
 Result<std::string> Cluster::may_stop(NodeId node) const {
   const std::string name = node == self_.node ? self_.name : peers_.find(node).name;
   if (name.empty()) return Error{"there is no such node in this cluster"};

@@ -79,6 +79,8 @@ class Cluster {
   void follow_removals();
   /// Requests that `node` be drained at `rate` clients per second; nullopt ends the drain.
   Result<std::string> drain(NodeId node, std::optional<std::uint64_t> rate);
+  /// The other members that are not drained.
+  gossip::Nodes undrained_members() const;
   /// Returns how many more nodes may fail before a range loses its quorum, assuming that the node
   /// `without` is already down. Negative if a quorum is already lost. A node also counts as down if
   /// it is silent, not ready, unable to write, stopping, or without a direct link to another voter.

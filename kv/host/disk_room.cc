@@ -31,9 +31,13 @@ std::uint64_t whole_ballast(const DiskRoom& room) {
 
 bool DiskRoom::is_full() const { return above(free, reserve) < kMebibyte; }
 
+/// The stand-in is at most what will be free once the garbage is gone, and half of what is free
+/// now. With a tenth of the budget, it gives no room to a tenant that holds 40 % of that.
 std::uint64_t DiskRoom::for_tenants(std::uint64_t held) const {
   const std::uint64_t garbage = SKALD_GUARD(Guard::kReserveStandsIn) ? above(used, held) : 0;
-  return std::max(above(free, reserve), std::min(above(free + garbage, reserve), free) / 8);
+  const std::uint64_t stand_in =
+      std::min({above(free + garbage, reserve), free / 2, above(free + used, reserve) / 10});
+  return std::max(above(free, reserve), stand_in);
 }
 
 std::uint64_t DiskRoom::garbage_max() const {

@@ -22,8 +22,8 @@ struct DiskRoom {
   /// True if next to nothing is free above the reserve.
   bool is_full() const;
   /// What counts as free for tenants, who hold `held` together. That is the room above the reserve.
-  /// But while the node's own garbage or a snapshot fills that room, a little of the reserve stands
-  /// in for it, so that tenants who hold little are not refused.
+  /// But while the node's own garbage, or the log or snapshot by which it catches up, fills that
+  /// room, a part of the reserve stands in for it. So only the largest tenants are refused.
   std::uint64_t for_tenants(std::uint64_t held) const;
   /// The amount at which each kind of garbage is reclaimed at the latest: log that awaits a flush,
   /// truncated log, and erased records.

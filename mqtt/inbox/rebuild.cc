@@ -145,14 +145,15 @@ bool StateMachine::rebuild_part(Tag tag, std::string_view rest, std::string_view
     }
     case Tag::message: {
       const Seq seq = reader.be64();
-      const auto queued = read_queued(value);
+      std::size_t ids = 0;
+      const auto queued = read_queued(value, &ids);
       if (!queued || !reader.done()) return false;
       inbox.last = std::max(inbox.last, seq);
       if (queued->counts) {
         ++inbox.edit_traffic().counted_messages;
         inbox.edit_traffic().counted_bytes += queued->bytes;
       }
-      count_message(*rebuilt_, *queued);
+      count_message(*rebuilt_, seq, *queued, ids);
       if (queued->expiry_ms != 0) index_expiry(*rebuilt_, seq, queued->expiry_ms);
       return inbox.edit_traffic().messages.emplace(seq, *queued).second;
     }
@@ -200,7 +201,7 @@ void StateMachine::uncount_inbox(const Session& session) {
     inbox.usage->record_bytes -= filter.size();
     if (topic::is_shared(filter)) --inbox.usage->shared;
   });
-  for (const auto& [seq, queued] : inbox.traffic().messages) uncount_message(session, queued);
+  for (const auto& [seq, queued] : inbox.traffic().messages) uncount_message(session, seq, queued);
 }
 
 void StateMachine::free_split_off() {

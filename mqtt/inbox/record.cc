@@ -108,10 +108,11 @@ std::uint32_t message_bytes(const mqtt::Publication& publication) {
                                     publication.payload().size());
 }
 
-std::optional<Queued> read_queued(std::string_view value) {
+std::optional<Queued> read_queued(std::string_view value, std::size_t* ids) {
   Message message;
   Queued queued;
   if (!read_message(value, message, queued)) return std::nullopt;
+  if (ids != nullptr) *ids = message.subscription_ids.size();
   if (queued.payload != 0) return queued;
   return Queued{message.publication->info().expiry_ms,
                 message_bytes(*message.publication) & INT32_MAX, queued.counts};

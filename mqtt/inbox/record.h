@@ -36,7 +36,8 @@ std::string payload_value(std::string_view encoded);
 /// Returns the number of bytes charged to a session's quota for this message. It is the same on
 /// every replica and after a rebuild.
 std::uint32_t message_bytes(const mqtt::Publication& publication);
-std::optional<Queued> read_queued(std::string_view value);
+/// `ids` gets the number of its subscription identifiers, unless it is null.
+std::optional<Queued> read_queued(std::string_view value, std::size_t* ids = nullptr);
 
 std::string accepted_value(const Accepted& accepted, std::uint32_t level);
 std::optional<Accepted> read_accepted(std::string_view value);

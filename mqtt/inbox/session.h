@@ -33,7 +33,7 @@ struct Usage {
   std::uint64_t bytes = 0;           // size of the queued messages
   std::uint64_t content_bytes = 0;   // the same, with each shared payload only once
   std::uint64_t record_bytes = 0;    // size of names, wills, filters and receipts
-  std::uint64_t key_bytes = 0;       // tenant::key_bytes() of messages and subscriptions
+  std::uint64_t key_bytes = 0;       // tenant::key_bytes() and id_bytes() of all records
   std::uint64_t presence_bytes = 0;  // size of the pending presence events
 
   std::uint64_t inserted = 0;
@@ -122,6 +122,8 @@ struct Traffic {
   std::uint64_t counted_bytes = 0;
   std::unique_ptr<Expiring> expiring;    // null if there are none
   std::unique_ptr<Positions> positions;  // likewise
+  // tenant::id_bytes() of the messages for which that is not 0; null if there never was one.
+  std::unique_ptr<absl::btree_map<Seq, std::uint64_t>> id_bytes;
 };
 
 /// The part of a session that outlives its connection. Most sessions are offline and have no

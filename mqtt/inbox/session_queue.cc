@@ -181,9 +181,16 @@ std::uint32_t StateMachine::share_payload(Work& work, std::uint8_t hash, Content
   return number;
 }
 
-/// Adds a message to its tenant's usage, and to the references of its payload.
-void StateMachine::count_message(const Session& session, const Queued& queued) {
+/// Adds a message to its tenant's usage, and to the references of its payload. It has `ids`
+/// subscription identifiers.
+void StateMachine::count_message(const Session& session, Seq seq, const Queued& queued,
+                                 std::size_t ids) {
   const UsageRef usage = session.inbox->usage;
+  if (const std::uint64_t bytes = tenant::id_bytes(ids)) {
+    auto& all = session.inbox->edit_traffic().id_bytes;
+    if (!all) all = std::make_unique<absl::btree_map<Seq, std::uint64_t>>();
+    usage->key_bytes += (*all)[seq] = bytes;
+  }
   ++usage->messages;
   usage->key_bytes += tenant::key_bytes(session.key());
   usage->bytes += queued.bytes;
@@ -197,8 +204,11 @@ void StateMachine::count_message(const Session& session, const Queued& queued) {
 }
 
 /// The content of a shared payload leaves the usage with the payload's entry.
-void StateMachine::uncount_message(const Session& session, const Queued& queued) {
+void StateMachine::uncount_message(const Session& session, Seq seq, const Queued& queued) {
   const UsageRef usage = session.inbox->usage;
+  if (const auto& all = session.inbox->traffic().id_bytes) {
+    if (const auto found = all->extract(seq)) usage->key_bytes -= found.mapped();
+  }
   --usage->messages;
   usage->key_bytes -= tenant::key_bytes(session.key());
   usage->bytes -= queued.bytes;
@@ -239,7 +249,7 @@ Seq StateMachine::enqueue(Work& work, Session& session, const Insert::Target& ta
     traffic.counted_bytes += bytes;
   }
   ++inbox.usage->inserted;
-  count_message(session, queued);
+  count_message(session, seq, queued, target.subscription_ids.size());
   work.put(message_key(session.key(), seq),
            message_value(target, queued, content.encoded, work.context.level),
            /*is_new=*/true);
@@ -295,7 +305,7 @@ void StateMachine::drop_message(Work& work, Session& session, Seq seq, Receipt::
     --inbox.edit_traffic().counted_messages;
     inbox.edit_traffic().counted_bytes -= queued.bytes;
   }
-  uncount_message(session, queued);
+  uncount_message(session, seq, queued);
   erase_message(work, session, seq, queued);
   if (seq == inbox.last) {
     work.put(queue_key(session.key()),

@@ -281,8 +281,8 @@ class StateMachine {
   /// Brings the session's names and will up to date in Usage::record_bytes.
   void count_record(Session& session);
   void uncount_session(const Session& session);
-  void count_message(const Session& session, const Queued& queued);
-  static void uncount_message(const Session& session, const Queued& queued);
+  void count_message(const Session& session, Seq seq, const Queued& queued, std::size_t ids);
+  static void uncount_message(const Session& session, Seq seq, const Queued& queued);
 
   // attach.cc
   static bool is_valid(const Work& work, const Attach& attach);

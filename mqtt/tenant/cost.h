@@ -51,6 +51,13 @@ inline std::uint64_t key_bytes(std::string_view name) {
   return name.size() - std::min(name.size(), kShortName);
 }
 
+/// The bytes of disk that so many subscription identifiers add to a message in a session. The first
+/// few are a part of kSessionMessage.
+inline std::uint64_t id_bytes(std::size_t ids) {
+  constexpr std::size_t kFewIds = 4;
+  return sizeof(std::uint32_t) * (ids - std::min(ids, kFewIds));
+}
+
 /// A filter or topic in a trie, and as a key. Its first levels are mostly shared with others.
 inline Amount cost_of_path(std::string_view path) {
   constexpr std::uint64_t kSharedLevels = 3;

@@ -10,8 +10,8 @@
 
 namespace skald::tenant {
 
-/// A node limits nobody while it is away, so a tenant may exceed its largest share there once the
-/// node has caught up. That excess counts like garbage, and so leaves some room to the others.
+/// A node limits nobody after a long absence, so a tenant may exceed its largest share there once
+/// the node has caught up. That excess counts like garbage, and so leaves some room to the others.
 inline std::uint64_t free_disk(const host::DiskRoom& room, const StorageBudgets& budgets) {
   const std::uint64_t size = room.free + room.used - std::min(room.free + room.used, room.reserve);
   const std::uint64_t most =

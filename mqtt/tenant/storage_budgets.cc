@@ -47,6 +47,13 @@ std::uint64_t excess_of(Amount held, std::uint64_t memory) {
   return SKALD_GUARD(budget::Guard::kExcessApart) ? above(held.memory, room_of(0, memory)) : 0;
 }
 
+/// Changes `use` as another node's has changed from `before` to `now`.
+void follow(BudgetUse& use, const BudgetUse& before, const BudgetUse& now) {
+  use.free = above(use.free + above(before.size, before.free), above(now.size, now.free));
+  for (const auto& [tenant, held] : now.held) use.held[tenant] += held;
+  for (const auto& [tenant, held] : before.held) use.held[tenant] = above(use.held[tenant], held);
+}
+
 }  // namespace
 
 struct StorageBudgets::Standing {
@@ -181,6 +188,7 @@ std::vector<Notice> StorageBudgets::measure(const Measurement& now) {
   each_large(room_of(0, node_.memory), [this](const auto& one) {
     excess_memory_ += excess_of(one.second.held, node_.memory);
   });
+  estimate_absent();
   const Amount free = StorageBudgets::free_and_held({}).first;
   each_large(std::min(free.disk, free.memory), [this](auto& one) { watch(one); });
   std::vector<Notice> notices;
@@ -249,13 +257,61 @@ std::string StorageBudgets::report() const {
 }
 
 void StorageBudgets::hear(const std::map<NodeId, std::string_view>& reports) {
-  std::erase_if(others_, [&reports](const auto& one) { return !reports.contains(one.first); });
+  for (auto& [id, other] : others_) {
+    if (reports.contains(id) || other.absence) continue;
+    other.absence = 0;
+    // A node that has gone with a full disk must not keep the others from serving.
+    if (other.budgets && (!other.budgets->has_inboxes || other.budgets->is_in_reserve))
+      other.budgets.reset();
+    if (other.budgets) other.budgets->is_behind = false;
+  }
   for (const auto& [id, bytes] : reports) {
     Other& other = others_[id];
-    if (other.bytes == bytes) continue;
+    if (other.bytes == bytes && !other.absence) continue;
     other = {std::string(bytes), NodeBudgets{}};
     if (!kBudgetsReport.read(bytes, [&other](auto& f) { node_fields(f, *other.budgets); }))
       other.budgets.reset();
+  }
+}
+
+void StorageBudgets::await_only(const std::set<NodeId>& awaited) {
+  std::erase_if(others_, [&awaited](const auto& one) {
+    return one.second.absence && !awaited.contains(one.first);
+  });
+}
+
+/// A node whose growth the absent ones will repeat: this one, if it has inboxes.
+std::optional<StorageBudgets::NodeBudgets> StorageBudgets::present_node() const {
+  constexpr std::uint64_t kLeastListed = 16 << 10;
+  if (inbox_replicas_ == 0) {
+    for (const auto& [id, other] : others_) {
+      if (!other.absence && other.budgets && other.budgets->has_inboxes) return other.budgets;
+    }
+    return std::nullopt;
+  }
+  NodeBudgets node = own();
+  each_large(kLeastListed, [&](const auto& one) {
+    if (node.disk) node.disk->held[one.first] = one.second.held.disk;
+    node.memory.held[one.first] = own_standing(one.second, &Amount::memory).held;
+  });
+  return node;
+}
+
+void StorageBudgets::estimate_absent() {
+  bool is_any_absent = false;
+  for (auto next = others_.begin(); next != others_.end();) {
+    Other& other = next->second;
+    const bool ends = other.absence && (!other.budgets || ++*other.absence > kAbsenceMax);
+    is_any_absent |= other.absence && !ends;
+    next = ends ? others_.erase(next) : std::next(next);
+  }
+  const auto before = std::exchange(followed_, is_any_absent ? present_node() : std::nullopt);
+  if (!before || !followed_ || before->name != followed_->name) return;
+  for (auto& [id, other] : others_) {
+    if (!other.absence) continue;
+    follow(other.budgets->memory, before->memory, followed_->memory);
+    if (other.budgets->disk && before->disk && followed_->disk)
+      follow(*other.budgets->disk, *before->disk, *followed_->disk);
   }
 }
 

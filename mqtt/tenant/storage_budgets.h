@@ -3,16 +3,18 @@
 //
 // Replicas and loops charge what they hold (cost.h). Free disk is measured, because other programs
 // and garbage use it, too. Nodes report their budgets to each other, and a tenant has the room of
-// the node on which it has least.
+// the node on which it has least. An absent node must later store what it misses, so its last
+// report counts for a while, together with all growth since.
 //
 // One for each node. It has no lock; a shell with threads overrides the virtual functions. It keeps
-// an entry for each tenant that was charged, and the last report of each node that is heard.
+// an entry for each tenant that was charged, and the last report of each other node.
 #pragma once
 
 #include <array>
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -47,6 +49,9 @@ class StorageBudgets {
   /// The key of the reports in the gossip registry.
   static constexpr std::string_view kGossipKey = "room";
   static constexpr std::uint64_t kUnlimited = std::uint64_t{1} << 56;
+
+  /// An absent node counts for this many calls of measure(), which is 15 minutes.
+  static constexpr std::uint32_t kAbsenceMax = 15 * 60 * 5;
 
   /// The state of this node.
   struct Measurement {
@@ -84,9 +89,11 @@ class StorageBudgets {
   /// The bytes for the other nodes. Amounts are rounded, so that they seldom change.
   virtual std::string report() const;
   /// Takes the reports of all other nodes that are heard now. One that cannot be read limits
-  /// nobody.
+  /// nobody. Nodes that are no longer among them are absent.
   virtual void hear(const std::map<NodeId, std::string_view>& reports);
-  /// This node, and then the other working nodes as they have reported.
+  /// Forgets the absent nodes that are not among the `awaited` ones. Call it regularly.
+  virtual void await_only(const std::set<NodeId>& awaited);
+  /// This node, and then the other working nodes as they have reported, or are estimated.
   virtual std::vector<NodeBudgets> nodes() const;
   /// What is free on this node, and what a tenant holds there. Without a disk, both are memory.
   virtual std::pair<Amount, Amount> free_and_held(std::string_view tenant) const;
@@ -106,6 +113,7 @@ class StorageBudgets {
   struct Other {
     std::string bytes;
     std::optional<NodeBudgets> budgets;
+    std::optional<std::uint32_t> absence{};  // in calls of measure(); empty while it is heard
   };
   /// One tenant's view of one budget of one node.
   struct Standing;
@@ -114,6 +122,8 @@ class StorageBudgets {
   void watch(Holders::value_type& one);
   void each_large(std::uint64_t least, auto visit) const;
   NodeBudgets own() const;
+  std::optional<NodeBudgets> present_node() const;
+  void estimate_absent();
   Standing own_standing(const Holder& holder, std::uint64_t Amount::*budget) const;
   void find_room(std::string_view tenant, Place place, std::uint64_t Amount::*budget, Room& room);
   void tell_if_full(const std::string& tenant, Holder& holder, std::vector<Notice>& notices) const;
@@ -129,6 +139,7 @@ class StorageBudgets {
   Sizes sizes_;
   std::vector<Holders::value_type*> watched_;  // those that have changed lately, or are full
   std::map<NodeId, Other> others_;
+  std::optional<NodeBudgets> followed_;  // the last present_node(), while any node is absent
   /// For each tenant without a share of disk [0] or memory [1]: the least that it has held since.
   /// Its allowance counts from there.
   std::array<std::map<std::string, std::uint64_t, std::less<>>, 2> full_at_;

@@ -26,6 +26,9 @@ class Totals {
   virtual void give_back(std::string_view tenant, Total total) = 0;
   virtual bool spend(std::string_view tenant, Total rate, std::uint64_t amount,
                      std::uint64_t now_ms) = 0;
+  /// See UserRates::spend().
+  virtual bool spend_of_user(std::string_view tenant, std::string_view user, std::uint64_t bytes,
+                             std::uint64_t per_second, std::uint64_t now_ms) = 0;
   virtual bool reserve(std::string_view tenant, Total total, std::uint64_t amount = 1,
                        std::uint64_t beyond = 0) = 0;
   virtual void release(std::string_view tenant, Total total, std::uint64_t amount = 1) = 0;

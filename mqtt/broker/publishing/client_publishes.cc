@@ -146,10 +146,32 @@ bool ClientPublishes::admits_delay(Connection& from, mqtt::PublicationView& publ
   return true;
 }
 
+/// Returns the refusal by the role's limit of stored bytes, or null. Some receivers may already
+/// have a resent publish, so that is not refused.
+RefusalRef ClientPublishes::spend_of_user(Connection& from, const Publish& publish,
+                                          std::uint64_t per_second) {
+  const mqtt::PublicationView& message = publish.publication;
+  const bool is_stored =
+      publish.match != nullptr || publish.retains ||
+      (from.session().limits().sparkplug && is_birth(message.topic)) ||
+      dispatch::is_stored(loop_.dispatch.match(message.tenant, message.topic), message.info.qos);
+  if (!is_stored || publish.is_resent) return nullptr;
+  return loop_.accounts.spend_of_user(
+      *from.identity(), message.topic.size() + message.properties.size() + message.payload.size(),
+      per_second);
+}
+
 bool ClientPublishes::submit(Connection& from, const mqtt::PublicationView& publication,
                              const dispatch::MatchEntry* match) {
   Publish publish = begin(from, publication);
   publish.match = match;
+  const auth::UserLimits& limits = loop_.rights.limits(from.access(), publish.author.client_id);
+  if (limits.stored_bytes_per_second != 0) [[unlikely]] {
+    if (RefusalRef over = spend_of_user(from, publish, limits.stored_bytes_per_second)) {
+      parts_.open.refuse(publish, PublishOutcome::refused(std::move(over)));
+      return false;
+    }
+  }
   return parts_.ingress.submit(std::move(publish), &from.session());
 }
 

@@ -41,6 +41,7 @@ class ClientPublishes {
   bool pass_on(Connection& from, mqtt::PublicationView& publication);
   bool submit(Connection& from, const mqtt::PublicationView& publication,
               const dispatch::MatchEntry* match);
+  RefusalRef spend_of_user(Connection& from, const Publish& publish, std::uint64_t per_second);
   Publish begin(Connection& from, const mqtt::PublicationView& publication);
   bool refuse(Connection& from, const mqtt::PublicationView& publication,
               const PublishOutcome& outcome);

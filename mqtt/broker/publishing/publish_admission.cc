@@ -47,7 +47,8 @@ constexpr std::size_t kMostAsked = 256;
   for (const auto& one : inboxes_->inboxes) {
     if (one.qos == codec::QoS::at_most_once) continue;
     ++demand.sessions;
-    demand.more.disk += tenant::key_bytes(one.inbox) + inboxes_->ids_of(one).size_bytes();
+    demand.more.disk +=
+        tenant::key_bytes(one.inbox) + tenant::id_bytes(inboxes_->ids_of(one).size());
   }
   return demand;
 }

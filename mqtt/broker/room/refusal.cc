@@ -46,6 +46,10 @@ RefusalRef timeout_of(std::string_view holder) {
 
 std::string tenant_holder(std::string_view tenant) { return holder_of("the tenant ", tenant); }
 
+std::string user_holder(std::string_view user) {
+  return user.empty() ? "the anonymous user" : holder_of("the user ", user);
+}
+
 std::string session_holder(std::string_view client_id) {
   return holder_of("the session ", client_id);
 }

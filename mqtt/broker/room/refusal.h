@@ -33,8 +33,9 @@ RefusalRef refusal_by(config::TenantKey limit, std::string_view tenant, bool is_
 RefusalRef refusal_by_share(std::string_view holder);
 RefusalRef timeout_of(std::string_view holder);
 
-/// "the tenant red"; "the session lamp"; "the queue jobs", "the stream past" and the like.
+/// "the tenant red"; "the user ann"; "the session lamp"; "the queue jobs" and the like.
 std::string tenant_holder(std::string_view tenant);
+std::string user_holder(std::string_view user);
 std::string session_holder(std::string_view client_id);
 std::string queue_holder(std::string_view id);
 

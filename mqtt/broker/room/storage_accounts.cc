@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "mqtt/auth/role.h"
 #include "mqtt/inbox/client.h"
 #include "mqtt/queue/cost.h"
 #include "mqtt/tenant/budget_guards.h"
+#include "mqtt/tenant/user_rates.h"
 
 namespace skald::broker {
 
@@ -20,8 +22,6 @@ namespace {
 constexpr Amount kSmall = {1 << 20, 1 << 20};
 /// A will, client id, filter or topic up to this size is not paced.
 constexpr std::size_t kSmallRequestBytes = 2048;
-/// Payload and properties of a device's status. It is about the least that a retained topic costs.
-constexpr std::size_t kStatusBytes = 256;
 constexpr TenantKey kSpaceTotal = TenantKey::total_persistent_session_space_bytes;
 constexpr TenantKey kQueueTotal = TenantKey::total_queue_bytes;
 
@@ -251,6 +251,14 @@ Verdict StorageAccounts::admit(const Demand& demand, Grant& grant, Receivers rec
   return {};
 }
 
+RefusalRef StorageAccounts::spend_of_user(const auth::Identity& author, std::uint64_t bytes,
+                                          std::uint64_t per_second) {
+  if (node_.usage.spend_of_user(author.tenant, author.user, bytes, per_second, now_ms_))
+    return nullptr;
+  return refusal_by(auth::kStoredBytesLimit, user_holder(author.user),
+                    bytes > per_second * tenant::UserRates::kBurstS);
+}
+
 /// Judges the configured limits: the tenant's totals, and those of the receivers.
 [[gnu::always_inline]] inline Verdict StorageAccounts::judge_limits(StorageAccount& account,
                                                                     const Demand& demand,
@@ -321,7 +329,8 @@ Verdict StorageAccounts::judge_at_once(StorageAccount& account, const Demand& de
 
 /// Beyond the tenant's allowance, a message that cannot wait may only replace another, and be
 /// larger only if it is as short as a status: "offline" replaces "online". A bound relative to the
-/// old size would let a series of replacements grow without end.
+/// old size would let a series of replacements grow without end. All statuses together add at most
+/// kSmall, which is enough for very many devices whose will is a little longer than their birth.
 Verdict StorageAccounts::retain_at_once(StorageAccount& account, const Demand& demand,
                                         const Cost& cost, Grant& grant) {
   const mqtt::PublicationView& message = demand.publication;
@@ -329,11 +338,16 @@ Verdict StorageAccounts::retain_at_once(StorageAccount& account, const Demand& d
   if (mqtt::is_presence(message.info.publisher)) return {};
   const Amount old = replaced_by(message);
   const bool is_status = message.payload.size() + message.properties.size() <= kStatusBytes;
-  const bool replaces = cost.retained.fits(old) || (is_status && old != Amount{});
-  if (!replaces && !fits_burst(account, account.under_way.retained + cost.retained,
-                               room_of(account, Place::everywhere), cost.loops))
-    return used_up(account);
-  grant.reservation.add(account, {.retained = cost.retained - old});
+  const Amount growth = cost.retained - old;
+  const tenant::Room& room = room_of(account, Place::everywhere);
+  if (cost.retained.fits(room.share)) account.of_statuses = {};
+  if (growth != Amount{} &&
+      !fits_burst(account, account.under_way.retained + cost.retained, room, cost.loops)) {
+    if (!is_status || old == Amount{} || !(account.of_statuses + growth).fits(kSmall))
+      return used_up(account);
+    account.of_statuses += growth;
+  }
+  grant.reservation.add(account, {.retained = growth});
   return {};
 }
 

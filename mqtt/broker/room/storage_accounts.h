@@ -29,6 +29,9 @@ struct StorageAccount {
   std::uint64_t max_queue_bytes = 0;
   std::uint64_t max_fan_out = 0;
   Reservation::Amounts under_way;
+  /// What statuses have added to retained messages beyond the allowance, since the tenant last had
+  /// a share.
+  tenant::Amount of_statuses;
   std::array<tenant::Room, 2> rooms{};  // by tenant::Place
   std::array<mqtt::TimeMs, 2> asked_ms{};
   tenant::WritePace messages;
@@ -41,6 +44,9 @@ class StorageAccounts {
   static constexpr const char* kUsedUp = "the tenant has used up its share of disk or memory";
   static constexpr const char* kTooFast =
       "the tenant has too little room for so many large wills, client ids or filters";
+
+  /// Payload and properties of a device's status. It is about the least cost of a retained topic.
+  static constexpr std::size_t kStatusBytes = 256;
 
   /// All arguments must outlive this object. For `cannot_commit`, see LoopState.
   StorageAccounts(const Node& node, const mqtt::TimeMs& now_ms, const bool& cannot_commit)
@@ -70,6 +76,10 @@ class StorageAccounts {
     return reserve_total(of(tenant), config::TenantKey::total_persistent_session_space_bytes, bytes,
                          /*moves=*/false, to) == nullptr;
   }
+  /// Counts a message or will of `bytes` towards the limit that its author's role sets for stored
+  /// bytes. Returns the refusal by that limit, or null. Requires: `per_second` > 0.
+  RefusalRef spend_of_user(const auth::Identity& author, std::uint64_t bytes,
+                           std::uint64_t per_second);
   tenant::Amount under_way(std::string_view tenant) { return of(tenant).under_way.cost; }
 
   // -- requests: sessions, filters and answers to direct messages

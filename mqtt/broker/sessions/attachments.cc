@@ -47,6 +47,19 @@ void refuse_for_room(LoopState& loop, Connection& connection, const char* why) {
   connection.refuse(ReasonCode::quota_exceeded, End::quota, why);
 }
 
+/// Counts a will towards its user's limit of stored bytes now, because nobody can be refused when
+/// it is published. A short status is free, so that devices with one user can all return at once.
+bool admits_will(LoopState& loop, Connection& connection) {
+  const auto& will = connection.session().connect_packet().will;
+  if (!will) return true;
+  const std::size_t bytes = will->topic.size() + will->properties.size() + will->payload.size();
+  const std::uint64_t per_second =
+      loop.rights.limits(connection.access(), connection.session().client_id())
+          .stored_bytes_per_second;
+  return per_second == 0 || bytes <= StorageAccounts::kStatusBytes ||
+         !loop.accounts.spend_of_user(*connection.identity(), bytes, per_second);
+}
+
 inbox::Quota quota_of(const session::Limits& limits) {
   return {limits.max_queued_messages, limits.max_queued_bytes, limits.max_subscriptions};
 }
@@ -72,6 +85,9 @@ void Attachments::attach(Connection& connection) {
   }
   session.set_client_id(client_id);
   connection.access().rights = nullptr;  // rights depend on the newly assigned client id
+  if (!admits_will(loop_, connection))
+    return refuse_for_room(loop_, connection,
+                           "the will exceeds the user's stored-bytes-per-second");
   attaching_.emplace(id,
                      Attaching{.connection = &connection,
                                .arrival = inbox::Arrival(loop_.now_ms),

@@ -97,6 +97,7 @@ BOOST_AUTO_TEST_CASE(the_fullest_working_node_of_a_place_limits) {
   large.hears(small);
   BOOST_TEST(large.of("a").share.disk == 8 * kMiB);
   large.hear({});
+  large.await_only({});
   BOOST_TEST(large.of("a").share.disk == 80 * kMiB);
   const auto expect = [&](Place place, std::uint64_t share) {
     large.hears(small);
@@ -109,6 +110,41 @@ BOOST_AUTO_TEST_CASE(the_fullest_working_node_of_a_place_limits) {
   small.state.works = false;
   small.measure(small.state);
   expect(Place::everywhere, 80 * kMiB);
+}
+
+BOOST_AUTO_TEST_CASE(an_absent_node_counts_for_a_while_with_all_that_it_has_missed) {
+  Node large(1000 * kMiB), small(100 * kMiB);
+  large.hears(small);
+  large.hear({});
+  large.measure(large.state);
+  large.charge("a", {}, {80 * kMiB, 0});
+  for (std::uint32_t i = 1; i < StorageBudgets::kAbsenceMax; ++i) large.measure(large.state);
+  BOOST_TEST(large.of("a").share.disk == 0U);
+  BOOST_TEST(large.of("b").share.disk == 16 * kMiB);
+  large.measure(large.state);
+  BOOST_TEST(large.of("a").share.disk > 100 * kMiB);
+}
+
+BOOST_AUTO_TEST_CASE(a_node_without_inboxes_estimates_an_absent_one_by_a_third) {
+  Node edge(1000 * kMiB), large(200 * kMiB), small(100 * kMiB);
+  edge.count_inbox_replicas(-1);
+  edge.hear({{NodeId{2}, large.report()}, {NodeId{3}, small.report()}});
+  for (const std::uint64_t held : {0, 80, 40}) {
+    large.charge("a", large.free_and_held("a").second, {held * kMiB, 0});
+    large.measure({"n", (200 - held) * kMiB, 100 * kMiB});
+    edge.hears(large);
+    edge.measure(edge.state);
+    BOOST_TEST(edge.of("a").share.disk == (80 - held) * kMiB);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(a_node_that_has_gone_with_a_full_disk_limits_nobody) {
+  Node large(100 * kMiB), full(0);
+  full.state.is_in_reserve = true;
+  full.measure(full.state);
+  large.hears(full);
+  large.hear({});
+  BOOST_TEST(large.of("a").share.disk == 80 * kMiB);
 }
 
 BOOST_AUTO_TEST_CASE(a_small_change_makes_no_new_report) {

@@ -92,6 +92,19 @@ SKALD_MQTT_CASE(garbage_stops_no_tenant_that_holds_little, 627) {
   return {};
 }
 
+/// Guard 627: one tenant has its share, and the log by which the node catches up takes all that was
+/// free, and a third of the reserve. Another tenant has a stream of 16 MiB.
+SKALD_MQTT_CASE(a_node_that_catches_up_leaves_room_to_a_large_stream, 627) {
+  const host::DiskRoom room{.free = 32 << 20, .reserve = 48 << 20, .used = 224 << 20};
+  tenant::StorageBudgets budgets;
+  budgets.charge("greedy", {}, {153 << 20, 0});
+  budgets.charge("plant", {}, {17 << 20, 0});
+  budgets.measure({.free_disk = tenant::free_disk(room, budgets)});
+  const auto share = [&](const char* of) { return budgets.room(of, tenant::Place::inboxes).share; };
+  if (!tenant::may_grow(16 << 20, share("plant").disk)) return {"P6", "the stream refuses"};
+  return share("greedy").disk > 0 ? Violation{"P9", "a tenant fills the reserve"} : Violation{};
+}
+
 /// Guard 614: a node has caught up with all that a tenant stored while the node was away.
 SKALD_MQTT_CASE(a_tenant_beyond_its_share_leaves_room_to_another, 614) {
   const host::DiskRoom room{.free = 250 << 20, .reserve = 256 << 20, .used = 1000 << 20};

@@ -181,8 +181,8 @@ bool GreedyTenant::has_room_for_all(const MqttNode& node) const {
 void GreedyTenant::make_room() {
   stage_.paused = false;
   expect("the tenant never becomes full", [this] { return was_full_; });
-  // A node limits nobody while it is away. If tenants have exceeded their shares of its disk
-  // meanwhile, it may stay behind (docs/known-gaps.md).
+  // The room of an absent node is only estimated. If tenants have exceeded their shares of its
+  // disk meanwhile, it may stay behind (docs/known-gaps.md).
   for (const MqttNode* node : by_.members()) {
     by_.await("readiness", [this, node] {
       return node->is_ready() || !has_room_for_all(*node) ? "" : node->address + " is not ready";

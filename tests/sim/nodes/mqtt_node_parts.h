@@ -1,6 +1,7 @@
 // Helper types that the source files of MqttNode share, such as the state of one event loop.
 #pragma once
 
+#include "mqtt/tenant/user_rates.h"
 #include "tests/sim/nodes/mqtt_node.h"
 
 namespace skald::sim {
@@ -54,6 +55,10 @@ class MqttNode::Totals final : public tenant::Totals {
              std::uint64_t now_ms) override {
     return usage_.spend(tenant, rate, amount, now_ms);
   }
+  bool spend_of_user(std::string_view tenant, std::string_view user, std::uint64_t bytes,
+                     std::uint64_t per_second, std::uint64_t now_ms) override {
+    return users_.spend(tenant, user, bytes, per_second, now_ms);
+  }
   bool reserve(std::string_view tenant, Total total, std::uint64_t amount,
                std::uint64_t beyond) override {
     return usage_.reserve(tenant, total, amount, beyond);
@@ -71,6 +76,7 @@ class MqttNode::Totals final : public tenant::Totals {
 
  private:
   tenant::Usage usage_;
+  tenant::UserRates users_;
 };
 
 struct MqttNode::Loop {

@@ -42,6 +42,7 @@ void MqttNode::Control::beat(std::uint64_t beat_ms) {
     // A boundless node limits nobody, and its reports would change the runs of regression seeds.
     if (node_.capacity != kBoundless)
       cluster.gossip().set(tenant::StorageBudgets::kGossipKey, node_.budgets_->report());
+    node_.budgets_->await_only(cluster.undrained_members());
     if (node_.monitor_) {
       node_.monitor_->watch().gossip_with(cluster);
       tenant::UsageExchange::tell(cluster.gossip(), node_.totals_->usage().news(wall_us() / 1000));
