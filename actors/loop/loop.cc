@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "actors/process/allocator.h"
 #include "actors/process/thread_name.h"
 #include "config/base/assert.h"
 
@@ -90,6 +91,7 @@ void Loop::run() {
   while (running_) {
     run_jobs();
     if (client_ != nullptr) client_->on_round();
+    follow_release_of_memory();
     // Always pass EVLOOP_ONCE. With EVLOOP_NONBLOCK alone, the call would keep running as long as
     // any socket is ready.
     event_base_loop(base_, EVLOOP_ONCE | (jobs_.empty() ? 0 : EVLOOP_NONBLOCK));

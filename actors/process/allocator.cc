@@ -3,6 +3,8 @@
 #include <malloc.h>
 
 #include <algorithm>
+#include <atomic>
+#include <utility>
 
 #include "kv/timing.h"
 
@@ -11,6 +13,7 @@ extern "C" {
 [[gnu::weak]] int MallocExtension_GetNumericProperty(const char* property, std::size_t* value);
 [[gnu::weak]] int MallocExtension_SetNumericProperty(const char* property, std::size_t value);
 [[gnu::weak]] void MallocExtension_ReleaseToSystem(std::size_t bytes);
+[[gnu::weak]] void MallocExtension_MarkThreadIdle();
 }
 
 namespace skald::actors {
@@ -18,6 +21,9 @@ namespace skald::actors {
 namespace {
 
 constexpr std::size_t kReleasedAtOnceBytes = 4 << 20;
+
+/// How often memory has been released. It never changes without tcmalloc.
+std::atomic<std::uint32_t> releases = 0;
 
 bool has_tcmalloc() { return MallocExtension_ReleaseToSystem != nullptr; }
 
@@ -31,6 +37,7 @@ std::size_t free_heap_bytes() {
 void release_heap_bytes(std::size_t bytes) {
   for (std::size_t done = 0; done < bytes; done += kReleasedAtOnceBytes)
     MallocExtension_ReleaseToSystem(kReleasedAtOnceBytes);
+  releases.fetch_add(1, std::memory_order_relaxed);
 }
 
 }  // namespace
@@ -48,8 +55,15 @@ void tune_allocator(std::size_t loops) {
 }
 
 void release_free_memory() {
-  if (has_tcmalloc()) return release_heap_bytes(free_heap_bytes());
-  malloc_trim(0);
+  if (!has_tcmalloc()) return void(malloc_trim(0));
+  MallocExtension_MarkThreadIdle();
+  release_heap_bytes(free_heap_bytes());
+}
+
+void follow_release_of_memory() {
+  thread_local std::uint32_t seen = 0;
+  const std::uint32_t now = releases.load(std::memory_order_relaxed);
+  if (std::exchange(seen, now) != now) MallocExtension_MarkThreadIdle();
 }
 
 void UnusedMemory::tick(std::uint64_t now_us) {

@@ -13,6 +13,9 @@ namespace skald::actors {
 void tune_allocator(std::size_t loops);
 /// Returns freed memory to the operating system. Thread-safe, but slow: call it in the background.
 void release_free_memory();
+/// Empties the calling thread's cache of freed blocks, if memory has been released since its last
+/// call. These blocks would keep their pages from being released, too. Cheap enough for each round.
+void follow_release_of_memory();
 
 /// Releases the memory that has stayed free for some seconds, for example after a huge packet.
 /// tcmalloc would do so only while more is being freed. Owned by the main thread.
