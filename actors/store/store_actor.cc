@@ -178,7 +178,10 @@ void StoreActor::query(PartWanted wanted) {
   wanted.away = queries_.find_away(*wanted.what);
   if (wanted.away && !serves_.loop_actors.empty())
     return send_for(sender(), serves_.loop_actors.front(), std::move(wanted));
-  send(sender(), PartInfo{wanted.question, wanted.actor, queries_.answer(wanted)});
+  queries_.answer(wanted, [this, who = current_sender()->address(), question = wanted.question,
+                           actor = wanted.actor](admin::Part part) {
+    send(caf::actor_cast<caf::actor>(who), PartInfo{question, actor, std::move(part)});
+  });
 }
 
 admin::StoreReport StoreActor::report(admin::ReportWanted wanted) {

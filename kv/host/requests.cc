@@ -127,8 +127,8 @@ void Requests::flush(Ready& ready, std::uint64_t wall_us) {
     const std::uint64_t local_us = std::max(local_due_us_, wall_us + 1) - wall_us;
     wait_us = wait_us == 0 ? local_us : std::min(wait_us, local_us);
   }
-  if (ready.round_within_us == 0)
-    ready.round_within_us = wait_us;  // else the application goes on at once
+  if (wait_us != 0 && (ready.round_within_us == 0 || wait_us < ready.round_within_us))
+    ready.round_within_us = wait_us;
   flush_requesters(ready);
 }
 

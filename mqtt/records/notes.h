@@ -15,7 +15,14 @@ namespace skald::records {
 
 /// The number of the newest order that all nodes rewrite their files (kv/host/rewrite.h).
 inline std::string rewrite_key() { return key_of(Kind::note, "rewrite"); }
-/// The newest of these orders that the node has carried out. Without a node: their prefix.
+/// The node time at which that order is due, in ms, and the newest order that was due before it.
+inline std::string rewrite_time_key() { return key_of(Kind::note, "rewrite-at"); }
+inline std::string earlier_rewrite_key() { return key_of(Kind::note, "rewrite-before"); }
+/// Exists from the beginning of an erasure by this tenant's token until its end.
+inline std::string erasing_key(std::string_view tenant) {
+  return key_of(Kind::note, "erasing/").append(tenant);
+}
+/// The newest order that the node has carried out. Without a node: their prefix.
 inline std::string rewritten_key(NodeId node = {}) {
   return key_of(Kind::note, "rewritten/" + (node ? hex_id(node.value) : ""));
 }
@@ -32,6 +39,18 @@ inline Change note(std::string key, std::uint64_t number) {
   Change change{std::move(key)};
   put_be64(change.value, number);
   return change;
+}
+
+inline constexpr std::uint64_t kRewritePauseMaxMs = 24 * 3'600'000;
+
+/// The time until the newest order to rewrite is due. A wrong clock cannot postpone it for ever.
+inline std::uint64_t rewrite_in_ms(const Table& table, std::uint64_t now_ms) {
+  const std::uint64_t at_ms = noted(table, rewrite_time_key());
+  return at_ms > now_ms && at_ms - now_ms <= kRewritePauseMaxMs ? at_ms - now_ms : 0;
+}
+/// The newest order to rewrite that is due.
+inline std::uint64_t due_rewrite(const Table& table, std::uint64_t now_ms) {
+  return noted(table, rewrite_in_ms(table, now_ms) > 0 ? earlier_rewrite_key() : rewrite_key());
 }
 
 }  // namespace skald::records

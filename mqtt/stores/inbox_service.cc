@@ -35,6 +35,7 @@ std::shared_ptr<host::Replica> InboxService::make_replica(std::shared_ptr<range:
 
 void InboxService::on_round_end() {
   sessions_.end_round();
+  Service::on_round_end();
   for (auto& [node, batch] : std::exchange(out_.elsewhere, {})) {
     sessions_.thin_out(node, batch);
     store().tell(node, host::Frame::Channel::bulk,

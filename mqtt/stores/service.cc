@@ -62,10 +62,16 @@ void Service::on_tick() {
     ask(end);
 }
 
+void Service::on_round_end() {
+  const std::uint64_t wait_us = turns_.run([this] { return node_.now_us(); });
+  if (wait_us != 0 && (ready_.round_within_us == 0 || wait_us < ready_.round_within_us))
+    ready_.round_within_us = wait_us;
+}
+
 /// Follows the cluster's order. The dist store notes when all stores of the node have done so.
 void Service::rewrite_files() {
   const records::TableRef table = node_.users().records;
-  const std::uint64_t ordered = table ? records::noted(*table, records::rewrite_key()) : 0;
+  const std::uint64_t ordered = table ? records::due_rewrite(*table, store_.wall_ms()) : 0;
   if (ordered == 0) return;
   const std::string key = records::rewritten_key(epoch_.node);
   const std::uint64_t noted = records::noted(*table, key);

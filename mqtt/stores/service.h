@@ -20,6 +20,7 @@
 #include "mqtt/stores/epoch_ends.h"
 #include "mqtt/stores/node.h"
 #include "mqtt/stores/range_levels.h"
+#include "mqtt/stores/read_turns.h"
 #include "mqtt/stores/ready.h"
 
 namespace skald::stores {
@@ -65,6 +66,10 @@ class Service : protected host::Application {
   virtual std::uint64_t operations() const { return 0; }
   /// Takes an element of another store's Ready::cleanups.
   void take_cleanup(const std::shared_ptr<Cleanup>& cleanup);
+  /// Has a step of a scan run at the end of this round, or of a later one.
+  void in_turn(const std::string& tenant, ReadTurns::Scan scan, ReadTurns::Step step) {
+    turns_.add(tenant, scan, std::move(step), node_.now_us());
+  }
 
   StoreKind kind() const { return kind_; }
   host::Store& store() { return store_; }
@@ -84,6 +89,7 @@ class Service : protected host::Application {
   Service(const Options& options, store::DataStore& data, Node& node);
 
   void on_tick() override;
+  void on_round_end() override;
   bool is_busy() const override { return !ends_.empty(); }
 
  private:
@@ -99,6 +105,7 @@ class Service : protected host::Application {
   absl::flat_hash_set<std::string> changed_tenants_;
   mqtt::DropsByTenant drops_;
   EpochEnds ends_;
+  ReadTurns turns_;
   Ready ready_;
   host::Store store_;
   RangeLevels levels_{store_, node_};

@@ -11,8 +11,8 @@ namespace skald::stores {
 
 namespace {
 
-/// What a read costs even if it needs no record.
-constexpr std::size_t kLeastCostBytes = 512;
+/// Outlines live no longer, because `recover` can give the number of a block to another one.
+constexpr std::uint64_t kOutlinesMs = 60'000;
 
 stream::Window::Bound end_of(const stream::Log& log) { return {log.end(), log.open().end_block()}; }
 
@@ -62,16 +62,21 @@ const stream::Partition* StreamReads::led_here(const std::string& prefix) const 
 void StreamReads::end_round() {
   for (const std::string& prefix : std::exchange(out_.grown, {})) wake(prefix);
   if (!waiting_.empty() && service_.store().now_ms() >= review_ms_) review();
-  for (std::size_t cost_bytes = 0; !lines_.empty() && cost_bytes < kRoundBytes;) {
-    auto line = lines_.upper_bound(served_);
-    if (line == lines_.end()) line = lines_.begin();
-    served_ = line->first;
-    Read read = std::move(line->second.front());
-    line->second.pop_front();
-    if (line->second.empty()) lines_.erase(line);
-    run(std::move(read), cost_bytes += kLeastCostBytes);
-  }
-  if (!lines_.empty()) service_.ready().round_within_us = 1;
+  if (service_.store().now_ms() < outlines_until_ms_) return;
+  outlines_.clear();
+  outlines_until_ms_ = service_.store().now_ms() + kOutlinesMs;
+}
+
+void StreamReads::line_up(Read read) {
+  const std::string tenant = read.question.name.tenant;
+  service_.in_turn(tenant, ReadTurns::Scan::stream,
+                   [this, read = std::move(read)](std::uint64_t waited_us) mutable {
+                     std::size_t cost_bytes = 0;
+                     waited_us > timing::kStreamWaitMs * 1000
+                         ? answer({read.question.requester, {}})
+                         : run(std::move(read), cost_bytes);
+                     return cost_bytes;
+                   });
 }
 
 void StreamReads::run(Read read, std::size_t& cost_bytes) {
@@ -82,7 +87,10 @@ void StreamReads::run(Read read, std::size_t& cost_bytes) {
   if (partition == nullptr) return answer({read.question.requester, {}});
   const range::Range& range = *store.placement().led_here(prefix);
   const auto get = [&](const std::string& key) { return store.get(range, key); };
-  stream::Fetched fetched = stream::read(*partition, fetch, get, cost_bytes);
+  const std::uint64_t outlined = outlines_.added();
+  stream::Fetched fetched = stream::read(*partition, fetch, get, outlines_, cost_bytes);
+  if (fetched.result == stream::Fetched::Result::failed && outlines_.added() != outlined)
+    return line_up(std::move(read));
   if (!fetched.at_end || !fetched.messages.empty() || store.now_ms() >= read.until_ms)
     return answer({read.question.requester, std::move(fetched)});
   fetch.window = fetched.rest;

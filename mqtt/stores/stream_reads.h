@@ -1,14 +1,12 @@
 // Answers the reads of streams whose partitions this node leads, and passes on the others.
 //
-// Owned by InboxPeers. Reads run at the end of a round, after its commands, and for at most
-// kRoundBytes. Tenants take turns. A read that finds nothing at the end of a log may wait there,
-// until a message of its key comes.
+// Owned by InboxPeers. Reads take their turns at the end of a round (read_turns.h). A read that
+// finds nothing at the end of a log may wait there, until a message of its key comes.
 //
 // Bound: a loop charges each open read to its tenant (mqtt/broker/streams/stream_fetches.h), and
 // each read is answered within timing::kPassedOnMs.
 #pragma once
 
-#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
@@ -16,14 +14,12 @@
 
 #include "mqtt/inbox/peer_messages.h"
 #include "mqtt/stores/inbox_replica.h"
+#include "mqtt/stream/outlines.h"
 
 namespace skald::stores {
 
 class StreamReads {
  public:
-  /// As stream::read() counts them. That takes about a millisecond.
-  static constexpr std::size_t kRoundBytes = 512 << 10;
-
   using Send = std::function<void(NodeId, const inbox::PeerMessage&)>;
 
   StreamReads(Service& service, InboxReplica::Out& out, Send send)
@@ -55,7 +51,7 @@ class StreamReads {
   };
 
   const stream::Partition* led_here(const std::string& prefix) const;
-  void line_up(Read read) { lines_[read.question.name.tenant].push_back(std::move(read)); }
+  void line_up(Read read);
   void line_up(Read read, const Waiting& waiting);
   void run(Read read, std::size_t& cost_bytes);
   void wake(const std::string& prefix);
@@ -65,10 +61,10 @@ class StreamReads {
   Service& service_;
   InboxReplica::Out& out_;
   const Send send_;
-  std::map<std::string, std::deque<Read>> lines_;  // by tenant
-  std::string served_;                             // the tenant that had the last turn
-  std::map<std::string, Waiting> waiting_;         // by the partition's prefix
-  std::map<inbox::Owner, PassedOn> passed_on_;     // by requester
+  stream::Outlines outlines_;
+  std::uint64_t outlines_until_ms_ = 0;
+  std::map<std::string, Waiting> waiting_;      // by the partition's prefix
+  std::map<inbox::Owner, PassedOn> passed_on_;  // by requester
   std::uint64_t review_ms_ = 0;
   std::uint64_t swept_s_ = 0;  // see lose()
 };

@@ -19,8 +19,12 @@ constexpr std::size_t kMaxOffsetBytes = 10;
 
 class Reading {
  public:
-  Reading(const Partition& partition, const Fetch& fetch, Get get)
-      : partition_(partition), log_(partition.log()), fetch_(fetch), get_(get) {}
+  Reading(const Partition& partition, const Fetch& fetch, Get get, Outlines& outlines)
+      : partition_(partition),
+        log_(partition.log()),
+        fetch_(fetch),
+        get_(get),
+        outlines_(outlines) {}
 
   Fetched run() {
     if (const Header& header = partition_.header();
@@ -88,10 +92,39 @@ class Reading {
     cost_bytes_ += kLookupBytes + value_.size();
     return value_;
   }
+  /// Its messages are not compressed, and are valid until the next call.
   Block block(std::uint64_t number) {
     Block found;
     has_failed_ |= !kFormat.read(record(Tag::block, number), found);
+    if (found.is_compressed) {
+      has_failed_ |= !uncompress(found, messages_);
+      cost_bytes_ += messages_.size();
+    }
+    if (has_failed_ || found.messages.size() < kReadBytes || outline(number)) return found;
+    std::vector<std::string> topics;
+    mqtt::PublicationView message;
+    for (Reader in(found.messages); !in.rest().empty() && mqtt::read_publication(in, message);)
+      topics.emplace_back(message.topic);
+    outlines_.add(outline_key(number),
+                  {found.first, found.count, found.stamp_ms, std::move(topics)});
     return found;
+  }
+  std::string outline_key(std::uint64_t number) const {
+    std::string key = record_key(partition_.prefix(), Tag::block, number);
+    put_be64(key, fetch_.birth);
+    return key;
+  }
+  const Outline* outline(std::uint64_t number) {
+    const Outline* const found = outlines_.empty() ? nullptr : outlines_.find(outline_key(number));
+    if (found != nullptr) cost_bytes_ += kLookupBytes;
+    return found;
+  }
+  /// A block without its messages. One read loads at most one large block for that.
+  Block head(std::uint64_t number) {
+    if (const Outline* known = outline(number))
+      return {known->first, known->count, known->stamp_ms};
+    has_failed_ |= outlines_.added() != added_before_;
+    return has_failed_ ? Block{} : block(number);
   }
 
   /// The first block of the chunk for which `is_late` holds, as it does for all later ones.
@@ -100,7 +133,7 @@ class Reading {
     for (std::uint64_t low = std::max(chunk.first_block, partition_.front().block);
          low < found.block && !has_failed_;) {
       const std::uint64_t middle = low + (found.block - low) / 2;
-      const Block one = block(middle);
+      const Block one = head(middle);
       is_late(one) ? void(found = {one.first, middle}) : void(low = middle + 1);
     }
     return found;
@@ -137,6 +170,10 @@ class Reading {
     return blocks;
   }
 
+  bool matches(std::string_view topic) const {
+    return takes_all_ || topic::matches(fetch_.filter, topic);
+  }
+
   void find_matches(const Block& one) {
     matches_.clear();
     Reader reader(one.messages);
@@ -145,7 +182,7 @@ class Reading {
       const std::string_view rest = reader.rest();
       if (!mqtt::read_publication(reader, message)) break;
       if (offset >= from_.offset && offset < to_.offset && !queue::is_placeholder(message) &&
-          (takes_all_ || topic::matches(fetch_.filter, message.topic)))
+          matches(message.topic))
         matches_.push_back(
             {offset, message.info.stamp_ms, rest.substr(0, rest.size() - reader.rest().size())});
     }
@@ -154,11 +191,13 @@ class Reading {
 
   /// Adds the matches of a block to the answer. Returns false if the answer is full.
   bool take(std::uint64_t number) {
-    Block one = block(number);
-    if (one.is_compressed) {
-      has_failed_ |= !uncompress(one, messages_);
-      cost_bytes_ += messages_.size();
+    if (const Outline* known = outline(number);
+        known != nullptr && known->topics &&
+        std::ranges::none_of(*known->topics, [this](const auto& one) { return matches(one); })) {
+      pass({known->first, number}, {known->first + known->count, number + 1});
+      return true;
     }
+    const Block one = block(number);
     if (has_failed_) return false;
     find_matches(one);
     const std::size_t before = out_.messages.size();
@@ -183,6 +222,8 @@ class Reading {
   const Log& log_;
   const Fetch& fetch_;
   const Get get_;
+  Outlines& outlines_;
+  const std::uint64_t added_before_ = outlines_.added();
   const Bound end_{log_.end(), log_.open().end_block()};
   const std::optional<Key> key_ = partition_.declaration().layout().key_fixed_by(fetch_.filter);
   const bool takes_all_ = fetch_.filter == partition_.declaration().settings.filter &&
@@ -218,9 +259,10 @@ bool uncompress(Block& block, std::string& buffer) {
   return true;
 }
 
-Fetched read(const Partition& partition, const Fetch& fetch, Get get, std::size_t& cost_bytes) {
+Fetched read(const Partition& partition, const Fetch& fetch, Get get, Outlines& outlines,
+             std::size_t& cost_bytes) {
   if (fetch.birth != partition.declaration().birth) return {};
-  Reading reading(partition, fetch, get);
+  Reading reading(partition, fetch, get, outlines);
   Fetched fetched = reading.run();
   cost_bytes += reading.cost_bytes();
   return fetched;

@@ -9,6 +9,7 @@
 #include <optional>
 #include <string>
 
+#include "mqtt/stream/outlines.h"
 #include "mqtt/stream/partition.h"
 
 namespace skald::stream {
@@ -20,7 +21,11 @@ inline constexpr std::size_t kReadBytes = 256 << 10;
 using Get = absl::FunctionRef<std::optional<std::string>(const std::string& key)>;
 
 /// Adds its cost to `cost_bytes`: the size of the records read, and a little for each.
-Fetched read(const Partition& partition, const Fetch& fetch, Get get, std::size_t& cost_bytes);
+///
+/// It adds the blocks of kReadBytes or more to `outlines`. A search for an offset or a time fails
+/// after it has added one, so repeat a read that has failed while `outlines` grew.
+Fetched read(const Partition& partition, const Fetch& fetch, Get get, Outlines& outlines,
+             std::size_t& cost_bytes);
 
 /// The blocks of a chunk for which these of its entries name the key (Key::indexed()), in order.
 std::vector<std::uint64_t> blocks_with(std::uint32_t key, const Chunk& chunk,

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "config/base/hex.h"
+#include "kv/timing.h"
 #include "mqtt/admin/operations/catalog.h"
 #include "mqtt/admin/operations/message_row.h"
 #include "mqtt/admin/store/queue_queries.h"
@@ -363,7 +364,43 @@ StatList stats_of_store(stores::Service& service) {
   };
 }
 
+/// The tenant whose messages the question reads; null if it reads none.
+const std::string* tenant_read_by(const Question& question) {
+  if (const auto* peek = question.get_if<PeekQueue>()) return &peek->tenant;
+  if (const auto* list = question.get_if<ListRetained>()) return &list->tenant;
+  const auto* queue = question.get_if<ShowQueue>();
+  return queue == nullptr ? nullptr : &queue->name.tenant;
+}
+
+/// The size of the messages whose beginnings the answer shows.
+std::size_t bytes_read_for(const Answer& answer) {
+  std::size_t bytes = 0;
+  const auto add = [&bytes](const auto& rows) {
+    for (const auto& row : rows) bytes += row.bytes;
+  };
+  if (const auto* queue = answer.get_if<Queue>()) add(queue->messages);
+  if (const auto* retained = answer.get_if<Retained>()) add(retained->messages);
+  if (const auto* peeked = answer.get_if<QueueDetail>()) {
+    add(peeked->messages);
+    add(peeked->held);
+  }
+  return bytes;
+}
+
 }  // namespace
+
+void StoreQueries::answer(const PartWanted& wanted, std::function<void(Part)> done) {
+  const std::string* const tenant = tenant_read_by(*wanted.what);
+  if (tenant == nullptr) return done(answer(wanted));
+  service_.in_turn(*tenant, stores::ReadTurns::Scan::query,
+                   [this, wanted, done = std::move(done)](std::uint64_t waited_us) -> std::size_t {
+                     if (waited_us > timing::kGatherUs * 2 / 3) return 0;
+                     Part found = answer(wanted);
+                     const std::size_t bytes = bytes_read_for(found.answer);
+                     done(std::move(found));
+                     return bytes;
+                   });
+}
 
 Part StoreQueries::answer(const PartWanted& wanted) {
   const Question& question = *wanted.what;

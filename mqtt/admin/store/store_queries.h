@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -26,7 +27,9 @@ class StoreQueries {
   /// Finds the offline session whose subscription the command changes, in the ranges that this node
   /// leads. If there is one, the first loop answers in place of the store (PartWanted::away).
   std::optional<broker::AwaySession> find_away(const Question& command);
-  Part answer(const PartWanted& wanted);
+  /// Calls `done` at most once. A question that reads messages waits for its turn, and gets no
+  /// answer if that takes too long.
+  void answer(const PartWanted& wanted, std::function<void(Part)> done);
   /// The store actor adds its own stats afterwards.
   StoreReport report(ReportWanted wanted);
   /// Call it with each tick of the store.
@@ -35,6 +38,8 @@ class StoreQueries {
   std::size_t copies() const { return backups_.size(); }
 
  private:
+  Part answer(const PartWanted& wanted);
+
   /// The metrics' list of streams visits each partition. So it is used for a millisecond for each,
   /// up to this number.
   static constexpr std::uint64_t kPartitionsMax = 15'000;

@@ -75,7 +75,13 @@ struct Replica {
     return true;
   }
   const Partition& partition() const { return *machine.find(kPrefix); }
-  Fetched fetch(const Fetch& wanted) { return read(partition(), wanted, getter(), cost_bytes); }
+  Fetched fetch(const Fetch& wanted) {
+    const std::uint64_t added = outlines.added();
+    Fetched fetched = read(partition(), wanted, getter(), outlines, cost_bytes);
+    return fetched.result == Fetched::Result::failed && outlines.added() != added ? fetch(wanted)
+                                                                                  : fetched;
+  }
+  Outlines outlines;
 
   Machine machine;
   std::string inbox = queue::inbox_of(partition_id("s", 0));
