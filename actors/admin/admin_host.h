@@ -22,7 +22,7 @@ class AdminHost final : public admin::Host {
   void tick() { parts_.tick(Clock::monotonic_us()); }
 
  private:
-  const problem::Watch& problems() const override { return *node_.problems; }
+  problem::Watch& problems() const override { return *node_.problems; }
   journal::Buffer& journal() override { return *node_.journal; }
   client::Streams& streams() override { return streams_; }
   admin::ProcessStatus status() const override {

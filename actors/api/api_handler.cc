@@ -19,7 +19,7 @@
 #include "mqtt/admin/operations/set_up.h"
 #include "mqtt/admin/operations/streams.h"
 #include "mqtt/admin/operations/topics.h"
-#include "mqtt/auth/authority.h"
+#include "mqtt/auth/confinement.h"
 #include "mqtt/auth/listed_names.h"
 #include "mqtt/queue/names.h"
 #include "mqtt/records/state.h"
@@ -133,15 +133,20 @@ bool is_within_topics(const config::ApiToken& token, const admin::Question& ques
 bool changes_sink_or_bridge(const admin::Descriptor& operation, admin::Question& question) {
   if (operation.role != config::Role::operate && operation.role != config::Role::send) return false;
   const bool shapes_queue = std::string_view(operation.name).ends_with("declare");
-  return std::ranges::any_of(operation.parameters(question), [&](const admin::Parameter& one) {
-    constexpr std::string_view kNames[] = {"id", "client", "client_id", "name", "dead_letters"};
-    const auto* text = std::get_if<std::string*>(&one.value);
-    if (text == nullptr || std::ranges::count(kNames, std::string_view(one.name)) == 0)
-      return false;
-    const std::string_view name = **text;
+  const auto is_operators = [shapes_queue](const admin::FieldRef& field) {
+    if (field.kind != admin::FieldRef::Kind::text) return false;
+    const std::string_view name = field.text();
     const std::string_view queue = topic::is_shared(name) ? queue::name_in(name) : name;
-    return name.starts_with(auth::kOwnClientIds) || queue.starts_with(config::kSinkQueue) ||
+    return auth::is_operators_session(name) || auth::is_operators_queue(queue) ||
            (shapes_queue && queue.starts_with(config::kSinkDeadQueue));
+  };
+  return std::ranges::any_of(operation.parameters(question), [&](const admin::Parameter& one) {
+    constexpr std::string_view kNames[] = {"id",      "client", "client_id",
+                                           "clients", "name",   "dead_letters"};
+    if (std::ranges::count(kNames, std::string_view(one.name)) == 0) return false;
+    const admin::FieldRef field = one.field();
+    if (field.kind != admin::FieldRef::Kind::list) return is_operators(field);
+    return std::ranges::any_of(field.items(), is_operators);
   });
 }
 

@@ -28,7 +28,7 @@ struct ProcessStatus {
 
 class Host {
  public:
-  virtual const problem::Watch& problems() const = 0;
+  virtual problem::Watch& problems() const = 0;
   virtual journal::Buffer& journal() = 0;
   virtual client::Streams& streams() = 0;
   virtual ProcessStatus status() const = 0;

@@ -212,10 +212,16 @@ void OwnOperations::handle(EndSession& command, const Requester& by) {
 
 template <>
 void OwnOperations::handle(EraseData& command, const Requester& by) {
+  command.is_by_tenant = !by.tenant.empty();
+  // Below level 4, the search on another node would not learn what it must spare.
+  if (command.is_by_tenant && node_.has_cluster() && node_.level() < 4)
+    return by.reply(
+        Refused{"a tenant's token can erase once the cluster has level 4; ask its operator"});
   calls_.command(kDist, command, [this, command, reply = by.reply](const Answer& found) {
     const auto* done = found.get_if<Erased>();
     if (done == nullptr || done->more || done->dry_run) return reply(found);
-    calls_.gather(ForgetClients{done->tenant, done->clients, command.user, command.filters},
+    calls_.gather(ForgetClients{done->tenant, done->clients, command.user, command.filters,
+                                command.is_by_tenant},
                   [reply, found](const Answer&) { reply(found); });
   });
 }

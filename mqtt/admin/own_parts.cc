@@ -11,6 +11,7 @@
 #include "mqtt/admin/tenant_limits.h"
 #include "mqtt/auth/authorizer.h"
 #include "mqtt/bridge/bridge_list.h"
+#include "mqtt/stores/erasure_match.h"
 
 namespace skald::admin {
 
@@ -133,6 +134,12 @@ Answer own_part(const Question& question, Reach reach, const Node& node, Host& h
   if (reach == Reach::part && question.is<ShowRoute>()) return Route{};
   if (const auto* behind = question.get_if<CountBehind>())
     return Count{host.revision_in_force() < behind->revision};
+  if (const auto* gone = question.get_if<ForgetClients>()) {
+    const stores::ErasureMatch match(gone->tenant, {gone->clients, gone->user, gone->filters});
+    host.problems().erase_details(
+        gone->tenant, [&match](std::string_view text) { return match.is_quoted_in(text); });
+    return Done{};
+  }
   std::optional<Answer> known;
   with_operation(question, [&](const auto& one) {
     if constexpr (requires { part(node, one); }) known = part(node, one);

@@ -6,6 +6,8 @@
 #include <string_view>
 
 #include "config/base/result.h"
+#include "config/sinks.h"
+#include "mqtt/auth/authority.h"
 #include "mqtt/auth/identity.h"
 
 namespace skald::auth {
@@ -25,6 +27,13 @@ inline Status confine_login(std::string& login, const std::string& tenant) {
   if (Status own = confine_tenant(named, tenant); !own) return own;
   login = tenant + "/" + claims.user;
   return {};
+}
+
+/// The sessions of own clients and the queues of sinks lie within a tenant, but belong to the
+/// operator. A tenant's token cannot name them in a command, and its bulk commands pass them by.
+inline bool is_operators_session(std::string_view id) { return id.starts_with(kOwnClientIds); }
+inline bool is_operators_queue(std::string_view name) {
+  return name.starts_with(config::kSinkQueue);
 }
 
 /// True if a token may take one of `most` places, of which `open` are taken, and `own` by its

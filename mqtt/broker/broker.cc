@@ -134,6 +134,8 @@ FleetCommands& Broker::fleet_commands() { return self_->fleet_commands; }
 JournalCalls& Broker::journal() { return self_->journal; }
 Histories& Broker::histories() { return self_->histories; }
 Backfills& Broker::backfills() { return self_->backfills; }
+trace::Tracer& Broker::tracer() { return self_->loop.tracer; }
+
 trace::Tracer::Answer Broker::read_trace(const trace::Subject& subject, std::uint64_t after) {
   return self_->loop.read_trace(subject, after);
 }

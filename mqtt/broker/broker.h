@@ -153,6 +153,7 @@ class Broker {
   Histories& histories();
   Backfills& backfills();
   trace::Tracer::Answer read_trace(const trace::Subject& subject, std::uint64_t after);
+  trace::Tracer& tracer();
 
   /// Returns this loop's statistics. The caller fills in `events`. `as_changes`: tenants have their
   /// differences since the last such call, and are left out if they have none.

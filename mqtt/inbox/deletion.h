@@ -98,9 +98,14 @@ struct ErasureTarget {
   std::vector<std::string> clients{};  // their ids
   std::string user{};
   std::vector<std::string> filters{};
+  /// A tenant's token has ordered it, so it spares the queues of sinks and own clients.
+  bool is_by_tenant = false;
 
   bool operator==(const ErasureTarget&) const = default;
-  void fields(auto& f) { f(clients, user, filters); }
+  void fields(auto& f) {
+    f(clients, user, filters);
+    if (f.since(4)) f(is_by_tenant);
+  }
 };
 
 /// Asks the leader of the range with the key `from` for one step of mqtt/stores/erasure_search.h.
@@ -118,8 +123,13 @@ struct SearchQuestion {
   For what = For::messages;
   bool dry_run = true;
   std::string from{};
+  /// If set, `tenant` is that of the journal, and this tenant's problems are searched there.
+  std::string problems_of{};
 
-  void fields(auto& f) { f(id, tenant, target, what, dry_run, from); }
+  void fields(auto& f) {
+    f(id, tenant, target, what, dry_run, from);
+    if (f.since(4)) f(problems_of);
+  }
 };
 
 struct SearchAnswer {

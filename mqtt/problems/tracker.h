@@ -12,6 +12,8 @@
 // as many sums. The same holds for causes.
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <cstdint>
 #include <map>
 #include <vector>
@@ -40,6 +42,12 @@ class Tracker {
   void forget_if(auto is_gone) {
     for (Table* table : {&subjects_, &causes_})
       std::erase_if(*table, [&is_gone](const auto& one) { return is_gone(one.first.tenant); });
+  }
+  /// Visits all that it remembers, also if that is no problem yet.
+  void each(absl::FunctionRef<void(Problem&)> visit) {
+    for (Table* table : {&subjects_, &causes_}) {
+      for (auto& [key, series] : *table) visit(series.problem);
+    }
   }
 
  private:

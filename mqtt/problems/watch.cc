@@ -114,6 +114,19 @@ void Watch::forget_ended_tenants(const records::Table& records) {
   });
 }
 
+void Watch::erase_details(std::string_view tenant,
+                          absl::FunctionRef<bool(std::string_view)> is_erased) {
+  const auto erase = [&](auto& one) {
+    if (one.key.tenant == tenant && is_erased(one.detail)) one.detail = "its details are erased";
+  };
+  tracker_.each(erase);
+  std::ranges::for_each(symptoms_, erase);
+  std::ranges::for_each(problems_, erase);
+  for (auto& [node, other] : others_) std::ranges::for_each(other.report.problems, erase);
+  for (auto& [at_ms, change] : unreported_) erase(change.problem);
+  for (Change& change : unsent_) erase(change.problem);
+}
+
 // -- other nodes
 
 void Watch::hear(Entry entry, const std::map<NodeId, std::string_view>& values) {

@@ -11,6 +11,7 @@
 #include "mqtt/stores/erasure_match.h"
 #include "mqtt/stores/inbox_peers.h"
 #include "mqtt/stores/retain_service.h"
+#include "mqtt/stream/journal.h"
 #include "mqtt/topic/topic.h"
 
 namespace skald::stores {
@@ -34,6 +35,7 @@ namespace {
 // The bounds of one step.
 constexpr std::size_t kRetainedVisits = 5000;
 constexpr std::size_t kClearBytes = 256 << 10;
+constexpr std::size_t kMatchBytes = 4 << 20;  // see ErasureMatch::cost_of()
 
 void hand_back(Service& service, const CleanupRef& cleanup, bool has_succeeded) {
   cleanup->has_failed = !has_succeeded;
@@ -117,7 +119,8 @@ void take_searched(Cleanup& cleanup, const inbox::SearchAnswer& found) {
   counts.hits += found.hits;
   counts.sessions += found.sessions;
   counts.messages += found.messages;
-  counts.stream_messages += found.stream_messages;
+  if (cleanup.stages.front() != Cleanup::Stage::journal)
+    counts.stream_messages += found.stream_messages;
   counts.receipts += found.receipts;
   list_clients_of_user(cleanup, found.clients);
   for (const std::string& one : found.unsearched) cannot_search(counts, one);
@@ -129,13 +132,16 @@ void search_inboxes(Service& service, const CleanupRef& cleanup) {
   using For = inbox::SearchQuestion::For;
   const CleanupOrder& order = cleanup->order;
   const Cleanup::Stage stage = cleanup->stages.front();
-  service.sessions()->search({.tenant = order.selection.tenant,
+  const bool is_journal = stage == Cleanup::Stage::journal;
+  const std::string& tenant = order.selection.tenant;
+  service.sessions()->search({.tenant = is_journal ? std::string(stream::kJournalTenant) : tenant,
                               .target = target_of(*cleanup),
-                              .what = !order.erasure                      ? For::blocks
-                                      : stage == Cleanup::Stage::messages ? For::messages
-                                                                          : For::sessions,
+                              .what = !order.erasure                         ? For::blocks
+                                      : stage == Cleanup::Stage::end_clients ? For::sessions
+                                                                             : For::messages,
                               .dry_run = order.dry_run,
-                              .from = cleanup->range_key},
+                              .from = cleanup->range_key,
+                              .problems_of = is_journal ? tenant : ""},
                              [&service, cleanup](const inbox::SearchAnswer& found) {
                                if (found.is_done) take_searched(*cleanup, found);
                                hand_back(service, cleanup, found.is_done);
@@ -171,12 +177,15 @@ void fill_batch(Cleanup::Retained& retained, Cleanup& cleanup) {
     if (match.cannot_judge(message)) cannot_search(cleanup.counts, ErasureMatch::kUnjudged);
     return match.has(message);
   };
-  std::size_t bytes = 0;
+  std::size_t bytes = 0, cost_bytes = 0;
   for (std::size_t left = kRetainedVisits;
-       left > 0 && bytes < kClearBytes && retained.batch.size() < retain::kMaxCleared; --left) {
+       left > 0 && cost_bytes < kMatchBytes && bytes < kClearBytes &&
+       retained.batch.size() < retain::kMaxCleared;
+       --left) {
     const mqtt::PublicationRef* next = retained.walk.next();
     retained.at_end = next == nullptr;
     if (retained.at_end) return;
+    cost_bytes += (*next)->topic().size() + match.cost_of((*next)->topic());
     if (order.erasure ? !is_erased(mqtt::PublicationView::of(*next))
                       : !is_ordered(order, **next, retained.taken_ms))
       continue;
@@ -211,7 +220,7 @@ void clear_retained(Service& service, const CleanupRef& cleanup, const range::De
 
 }  // namespace
 
-std::deque<Cleanup::Stage> stages_of(const CleanupOrder& order) {
+std::deque<Cleanup::Stage> stages_of(const CleanupOrder& order, std::uint32_t level) {
   using Stage = Cleanup::Stage;
   const auto& erasure = order.erasure;
   const bool is_deleted = order.selection.cause == inbox::Selection::Cause::tenant_deleted;
@@ -223,7 +232,8 @@ std::deque<Cleanup::Stage> stages_of(const CleanupOrder& order) {
       {Stage::sessions, !erasure && order.filter.empty()},
       {Stage::list_retained, has_retained},
       {Stage::clear_retained, has_retained},
-      {Stage::end_clients, erasure && !(erasure->user.empty() && erasure->clients.empty())}};
+      {Stage::end_clients, erasure && !(erasure->user.empty() && erasure->clients.empty())},
+      {Stage::journal, erasure && !erasure->is_by_tenant && !order.dry_run && level >= 4}};
   std::deque<Stage> stages;
   for (const auto& [stage, is_wanted] : all) {
     if (is_wanted) stages.push_back(stage);
@@ -242,6 +252,7 @@ void step_cleanup(Service& service, const CleanupRef& cleanup) {
       return clean_inboxes(service, cleanup, *range);
     case Cleanup::Stage::messages:
     case Cleanup::Stage::end_clients:
+    case Cleanup::Stage::journal:
       return search_inboxes(service, cleanup);
     case Cleanup::Stage::files:  // Cleanups does that itself
       return;

@@ -45,6 +45,8 @@ struct CleanupCounts {
   std::uint64_t receipts = 0;
   std::uint64_t hits = 0;  ///< inbox::SearchAnswer::hits of the last round, with retained messages
   std::set<std::string> unsearched{};  ///< in words, for the operator; only the first few
+  bool skips_rewrite = false;
+  std::uint64_t rewrite_in_s = 0;  ///< the time until the nodes begin to rewrite their files
 };
 
 struct Cleanup {
@@ -59,7 +61,8 @@ struct Cleanup {
     clear_retained,  ///< deletes those of the snapshot
     /// In the inbox store again. It comes late, so that a repeated erasure lists the same clients.
     end_clients,
-    files,  ///< in the dist store, after the last round: orders all nodes to rewrite them
+    journal,  ///< the entries of problems that quote the target
+    files,    ///< in the dist store, after the last round: orders all nodes to rewrite them
   };
   struct Retained;
   /// A stamp for each inbox range, by the range's first key. Later commands of that range, and of
@@ -69,9 +72,10 @@ struct Cleanup {
   CleanupOrder order;
   std::deque<Stage> stages{};  ///< those that are left
   CleanupCounts counts{};
-  bool has_failed = false;    ///< the last step must be repeated
-  bool is_busy = false;       ///< the last step's range asks for a pause
-  bool is_unsettled = false;  ///< a range still has intents of the tenant
+  bool may_have_erased = false;  ///< a step of an erasure has found something, or has failed
+  bool has_failed = false;       ///< the last step must be repeated
+  bool is_busy = false;          ///< the last step's range asks for a pause
+  bool is_unsettled = false;     ///< a range still has intents of the tenant
 
   Stamps born_before{{"", 0}};  ///< younger sessions and queues are only counted
   /// The stamp of the last step in each range. They become `born_before` of the next round.
@@ -82,8 +86,8 @@ struct Cleanup {
 };
 using CleanupRef = std::shared_ptr<Cleanup>;
 
-/// The stages of one round.
-std::deque<Cleanup::Stage> stages_of(const CleanupOrder& order);
+/// The stages of one round, at this level of the cluster.
+std::deque<Cleanup::Stage> stages_of(const CleanupOrder& order, std::uint32_t level);
 
 /// Takes one step. Requires: `service` is the store of the first of the stages.
 void step_cleanup(Service& service, const CleanupRef& cleanup);

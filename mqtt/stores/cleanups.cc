@@ -42,7 +42,7 @@ void Cleanups::run(const CleanupOrder& order, Told told) {
     return told(Error{"too many deletions are under way; try again"});
   Job& job = is_new ? add(order) : *found;
   if (is_new) {
-    job.cleanup->stages = stages_of(order);
+    job.cleanup->stages = stages_of(order, dist_.node().level());
     if (!order.dry_run) job.cleanup->born_before[""] = UINT64_MAX;
     job.stepped_us = now_us;
   }
@@ -56,6 +56,7 @@ void Cleanups::stepped(const CleanupRef& cleanup) {
   const std::uint64_t now_us = dist_.node().now_us();
   job.is_waiting = false;
   if (!cleanup->has_failed) job.stepped_us = now_us;
+  cleanup->may_have_erased |= cleanup->has_failed || cleanup->counts.hits > 0;
   if (std::exchange(cleanup->is_busy, false)) job.resume_us = now_us + 1;  // with the next tick
   if (cleanup->has_failed || cleanup->stages.empty())
     job.resume_us = now_us + timing::kRequestRetryUs;
@@ -84,22 +85,70 @@ void Cleanups::end_round_of_erasure(Job& job) {
   if (job.order.dry_run || job.rounds == kRoundsMax) return;
   if (++job.rounds == 1 || (cleanup.counts.hits > 0 && job.rounds < kRoundsMax)) {
     cleanup.counts.hits = 0;
-    cleanup.stages = stages_of(job.order);
+    cleanup.stages = stages_of(job.order, dist_.node().level());
   } else {
     job.rounds = kRoundsMax;
     cleanup.stages = {Stage::files};
   }
 }
 
-/// Commits the changes with a new order to rewrite. It also drops the notes of nodes that have
-/// left.
-void Cleanups::order_rewrite(records::Changes changes, RecordWriter::Done done) {
+/// Before each step of a tenant's erasure, makes sure that a note tells of it. So a repeat after an
+/// interruption rewrites the files, even if it finds nothing. Returns true if it writes the note.
+bool Cleanups::notes_erasure(Job& job) {
+  if (!job.order.erasure || !job.order.erasure->is_by_tenant || job.order.dry_run) return false;
+  const std::string key = records::erasing_key(job.order.selection.tenant);
+  const records::TableRef table = dist_.node().users().records;
+  const std::uint64_t noted = table ? records::noted(*table, key) : 0;
+  job.cleanup->may_have_erased |= !table || (noted != 0 && noted != job.note);
+  if (job.note != 0 && (noted != 0 || !table)) return false;
+  const std::uint64_t note = dist_.node().wall_us();
+  writer_.write({records::note(key, note)}, [this, &job, note](const Status& status) {
+    job.note = status ? note : 0;
+    job.cleanup->has_failed = !status;
+    stepped(job.cleanup);
+  });
+  return true;
+}
+
+void Cleanups::end_erasure(Job& job) {
+  const bool is_by_tenant = job.order.erasure->is_by_tenant;
+  records::Changes changes{{records::erasing_key(job.order.selection.tenant)}};
+  const auto done = [this, cleanup = job.cleanup](const Status& status) {
+    cleanup->has_failed = !status;
+    if (status) cleanup->stages.clear();
+    if (const records::TableRef table = dist_.node().users().records)
+      cleanup->counts.rewrite_in_s =
+          (records::rewrite_in_ms(*table, dist_.node().wall_us() / 1000) + 999) / 1000;
+    stepped(cleanup);
+  };
+  job.cleanup->counts.skips_rewrite = is_by_tenant && !job.cleanup->may_have_erased;
+  job.cleanup->counts.skips_rewrite ? writer_.write(std::move(changes), done)
+                                    : order_rewrite(std::move(changes), is_by_tenant, done);
+}
+
+/// Commits the changes with a new order to rewrite. A paced one joins an order that still waits,
+/// and any other makes that due. It also drops the notes of nodes that have left.
+void Cleanups::order_rewrite(records::Changes changes, bool is_paced, RecordWriter::Done done) {
   const records::TableRef table = dist_.node().users().records;
   const range::Descriptor* const dist = dist_.store().placement().known().find("");
   if (!table || dist == nullptr) return done(Error{"the records are not current"});
   const std::string key = records::rewrite_key();
   changes.push_back(records::note(key, records::noted(*table, key) + 1));
   changes.back().expected = table->find(key);
+  const std::uint64_t now_ms = dist_.node().wall_us() / 1000;
+  if (!is_paced || records::rewrite_in_ms(*table, now_ms) == 0) {
+    const std::uint64_t last_ms =
+        std::min(now_ms, records::noted(*table, records::rewrite_time_key()));
+    const std::uint64_t pause_ms =
+        std::clamp(dist_.node().budgets().disk_held(UINT64_MAX) / kRewriteBytesPerS * 1000,
+                   kRewritePauseMs, records::kRewritePauseMaxMs);
+    // An order that is due at once is so by every node's clock.
+    const bool waits = is_paced && last_ms + pause_ms > now_ms;
+    changes.push_back(
+        records::note(records::rewrite_time_key(), waits ? last_ms + pause_ms : now_ms));
+    changes.push_back(records::note(records::earlier_rewrite_key(),
+                                    records::noted(*table, key) + (waits ? 0 : 1)));
+  }
   std::set<std::string> members;
   for (const range::Replica& one : dist->replicas)
     members.insert(records::rewritten_key(node_of(one.store)));
@@ -116,16 +165,11 @@ void Cleanups::go_on(Job& job) {
   if (job.mark.empty() ? !job.told : !is_marked(job)) return;
   job.is_waiting = true;
   const Cleanup& last = *job.cleanup;
-  if (!last.stages.empty() && last.stages.front() == Stage::files) {
-    return order_rewrite({}, [this, cleanup = job.cleanup](const Status& status) {
-      cleanup->has_failed = !status;
-      if (status) cleanup->stages.clear();
-      stepped(cleanup);
-    });
-  }
+  if (notes_erasure(job)) return;
+  if (!last.stages.empty() && last.stages.front() == Stage::files) return end_erasure(job);
   if (!last.stages.empty()) {
     const bool is_inbox =
-        last.stages.front() <= Stage::sessions || last.stages.front() == Stage::end_clients;
+        last.stages.front() <= Stage::sessions || last.stages.front() >= Stage::end_clients;
     dist_.ready().cleanups.emplace_back(is_inbox ? StoreKind::inbox : StoreKind::retain,
                                         job.cleanup);
     return;
@@ -217,7 +261,7 @@ void Cleanups::begin_round(Job& job) {
     next.counts = {};
     next.is_unsettled = false;
     // A round clears the retained messages that the round before has listed.
-    next.stages = stages_of(job.order);
+    next.stages = stages_of(job.order, dist_.node().level());
     std::rotate(next.stages.begin(), std::ranges::find(next.stages, Stage::clear_retained),
                 next.stages.end());
     go_on(job);
@@ -235,13 +279,15 @@ void Cleanups::finish_purge(Job& job) {
       job.mark.ends_with(auth::kTenantForgets) ? "" : auth::kTenantPurged;
   changes.push_back({records::key_of(records::Kind::tenant, tenant),
                      is_last ? std::string(purged) : job.mark, job.mark});
+  changes.push_back({records::erasing_key(tenant)});
   const auto done = [this, &job, is_last](const Status& status) {
     job.is_waiting = false;
     if (status && is_last)
       dist_.store().notice(Notice::Level::info,
                            "the deleted tenant " + job.order.selection.tenant + " is purged");
   };
-  is_last ? order_rewrite(std::move(changes), done) : writer_.write(std::move(changes), done);
+  is_last ? order_rewrite(std::move(changes), false, done)
+          : writer_.write(std::move(changes), done);
 }
 
 }  // namespace skald::stores

@@ -6,7 +6,9 @@
 // before. So a deposed leader or a delayed command cannot harm the next tenant of that name. The
 // mark is the only stored state: a new leader begins again.
 //
-// An erasure goes in rounds, too, because messages move between queues while it searches.
+// An erasure goes in rounds, too, because messages move between queues while it searches. Its last
+// step orders all nodes to rewrite their files. For a tenant's token that order is paced, and is
+// left out unless this erasure, or an earlier one that did not end, may have erased something.
 #pragma once
 
 #include <cstdint>
@@ -29,6 +31,10 @@ class Cleanups {
   static constexpr std::size_t kPurgesMax = 8;
   /// An erasure ends after so many rounds, even if the last one has found something.
   static constexpr std::uint32_t kRoundsMax = 5;
+  /// After a rewrite, one for a tenant waits a second for each kRewriteBytesPerS that tenants have
+  /// stored on this node, but at least kRewritePauseMs.
+  static constexpr std::uint64_t kRewritePauseMs = 60'000;
+  static constexpr std::uint64_t kRewriteBytesPerS = 1 << 20;
   /// The text of an error is shown to the operator.
   using Told = std::function<void(Result<CleanupCounts>)>;
 
@@ -57,6 +63,7 @@ class Cleanups {
     std::uint64_t asked_us = 0;
     std::uint64_t stepped_us = 0;  // the time of the last step that succeeded
     std::uint32_t rounds = 0;      // of an erasure; kRoundsMax once it has ended the last one
+    std::uint64_t note = 0;        // its value of records::erasing_key()
     // For a deleted tenant:
     std::string mark{};  // the value of its record
     std::uint64_t marked_us = 0;
@@ -66,7 +73,9 @@ class Cleanups {
   Job& add(const CleanupOrder& order);
   void go_on(Job& job);
   void end_round_of_erasure(Job& job);
-  void order_rewrite(records::Changes changes, RecordWriter::Done done);
+  bool notes_erasure(Job& job);
+  void end_erasure(Job& job);
+  void order_rewrite(records::Changes changes, bool is_paced, RecordWriter::Done done);
   bool is_over(const Job& job);
   host::Replica* leader();
   const records::Table* led_records();

@@ -57,6 +57,24 @@ class ErasureMatch {
     return queue::take_envelope(properties, envelope) &&
            has_client(envelope.client_id, envelope.user);
   }
+  /// For a record that only tells of a client and a topic. Each may be empty.
+  bool has_any(std::string_view id, std::string_view user, std::string_view name) const {
+    return has_client(id, user) || (!name.empty() && has_topic(name));
+  }
+  /// True if the text of a problem quotes (problem::shown()) a client, user or topic of the target.
+  bool is_quoted_in(std::string_view text) const {
+    for (std::size_t at = text.find('"'); at < text.size(); at = text.find('"', at + 1)) {
+      std::string name;
+      for (++at; at < text.size() && text[at] != '"'; ++at) {
+        at += text[at] == '\\' && at + 1 < text.size();
+        name.push_back(text[at]);
+      }
+      if (has_any(name, name, name)) return true;
+    }
+    return false;
+  }
+  /// Judging a topic takes about as long as reading so many bytes.
+  std::size_t cost_of(std::string_view name) const { return filters_.size() * (16 + name.size()); }
   /// True if only a filter could find the message, and there is none.
   bool cannot_judge(const mqtt::PublicationView& message) const {
     return filters_.empty() && message.info.publisher == delayed_ &&

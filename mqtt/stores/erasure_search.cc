@@ -3,11 +3,15 @@
 #include <algorithm>
 #include <set>
 
+#include "kv/timing.h"
+#include "mqtt/auth/confinement.h"
 #include "mqtt/auth/filters.h"
 #include "mqtt/inbox/codec.h"
+#include "mqtt/journal/entry.h"
 #include "mqtt/publication_codec.h"
 #include "mqtt/stores/erasure_match.h"
 #include "mqtt/stores/inbox_replica.h"
+#include "mqtt/stream/journal.h"
 #include "mqtt/stream/read.h"
 
 namespace skald::stores {
@@ -40,6 +44,7 @@ class ErasureSearch {
 
   inbox::SearchAnswer answer{.is_done = true};
   inbox::Command command;
+  std::size_t read_bytes = 0;  // of messages
 
  private:
   using For = inbox::SearchQuestion::For;
@@ -78,6 +83,8 @@ class ErasureSearch {
       if (question_.what == For::sessions && tag == inbox::Tag::session) search_session();
       return tag < inbox::Tag::message ? "" : behind(prefix_);
     }
+    if (question_.target.is_by_tenant && auth::is_operators_session(name_.client_id))
+      return tag == inbox::Tag::message ? spare("the session " + name_.client_id) : "";
     switch (tag) {
       case inbox::Tag::session:
         search_will();
@@ -119,6 +126,9 @@ class ErasureSearch {
     }
     const queue::Queue* const queue = machine_.queues().find(prefix_);
     if (queue == nullptr || question_.what == For::blocks) return awaits_removal();
+    if (const std::string_view name = queue::name_in(queue->id());
+        question_.target.is_by_tenant && auth::is_operators_queue(name))
+      return spare("the queue " + std::string(name));
     search_block(*queue);
     return {};
   }
@@ -137,8 +147,11 @@ class ErasureSearch {
     }
     const stream::Partition* const partition = machine_.streams().find(prefix_);
     if (partition == nullptr || question_.what == For::blocks) return awaits_removal();
-    // Only presence events name their client.
-    const bool has_authors = config::names_presence(partition->declaration().settings.filter);
+    if (!question_.problems_of.empty() && partition->stream() != stream::kJournalEvents)
+      return behind(prefix_);
+    // Only presence events and problems name their client.
+    const bool has_authors = config::names_presence(partition->declaration().settings.filter) ||
+                             !question_.problems_of.empty();
     if (match_.filters().empty() && !has_authors)
       cannot_search("the stream " + partition->stream());
     const std::uint64_t next = has_authors ? number_ : next_block(*partition);
@@ -153,6 +166,11 @@ class ErasureSearch {
     return behind(prefix_);
   }
 
+  std::string spare(const std::string& what) {
+    cannot_search(what + ", which only the operator may change");
+    return behind(prefix_);
+  }
+
   void erase(decltype(Erase::what) what) {
     ++answer.hits;
     if (!question_.dry_run) command.operations.emplace_back(Erase{name_, std::move(what)});
@@ -163,6 +181,13 @@ class ErasureSearch {
   }
 
   bool matches(const mqtt::PublicationView& message) {
+    cost_bytes_ += match_.cost_of(message.topic);
+    if (!question_.problems_of.empty()) {
+      journal::Event event;
+      return journal::kFormat.read(message.payload, event) &&
+             event.kind <= journal::Kind::resolved && event.tenant == question_.problems_of &&
+             match_.is_quoted_in(event.text);
+    }
     if (match_.has(message)) return true;
     if (match_.cannot_judge(message)) cannot_search(ErasureMatch::kUnjudged);
     return false;
@@ -170,12 +195,14 @@ class ErasureSearch {
 
   std::string_view value() {
     cost_bytes_ += records_.value().size();
+    read_bytes += records_.value().size();
     return records_.value();
   }
 
   std::optional<std::string> get(const std::string& key) {
     std::optional<std::string> found = store_.get(range_, key);
     cost_bytes_ += kLookupCost + (found ? found->size() : 0);
+    read_bytes += found ? found->size() : 0;
     answer.is_done &= found.has_value();
     return found;
   }
@@ -184,7 +211,7 @@ class ErasureSearch {
 
   bool ends(const inbox::Session& session) const {
     return match_.has_client(name_.client_id, session.user()) &&
-           !name_.client_id.starts_with(inbox::kOwnClientIds);
+           !auth::is_operators_session(name_.client_id);
   }
 
   void search_session() {
@@ -282,6 +309,7 @@ class ErasureSearch {
     answer.is_done &= stream::kFormat.read(value(), block) && stream::uncompress(block, buffer);
     std::string messages(block.messages);
     cost_bytes_ += buffer.size();
+    read_bytes += buffer.size();
     const std::size_t count = blank_matches(messages, block.first).size();
     if (count == 0) return;
     answer.stream_messages += count;
@@ -335,9 +363,8 @@ class ErasureSearch {
   std::set<std::uint64_t> candidates_;  // that chunk's blocks with a wanted key, and its end
 };
 
-}  // namespace
-
-void search_here(Service& service, const inbox::SearchQuestion& question, Searched done) {
+void search_now(Service& service, const inbox::SearchQuestion& question, const Searched& done,
+                std::size_t& read_bytes) {
   host::Store& store = service.store();
   range::Range* const range = store.placement().led_here(question.from);
   if (range == nullptr) return done({});
@@ -345,6 +372,7 @@ void search_here(Service& service, const inbox::SearchQuestion& question, Search
   if (!records) return done({});
   ErasureSearch search(store, *range, std::move(*records), question);
   search.run();
+  read_bytes = search.read_bytes;
   inbox::SearchAnswer& answer = search.answer;
   if (question.what == inbox::SearchQuestion::For::sessions && question.from.empty() &&
       !question.target.user.empty()) {
@@ -367,6 +395,20 @@ void search_here(Service& service, const inbox::SearchQuestion& question, Search
   store.request_here(std::move(request), [answer, done](const range::Reply& reply) {
     done(reply.outcome == range::Outcome::kDone ? answer : inbox::SearchAnswer{});
   });
+  service.ready().round_within_us = 1;  // this round has ended
+}
+
+}  // namespace
+
+void search_here(Service& service, const inbox::SearchQuestion& question, Searched done) {
+  service.in_turn(question.tenant, ReadTurns::Scan::erasure,
+                  [&service, question, done = std::move(done)](std::uint64_t waited_us) {
+                    std::size_t read_bytes = 0;
+                    waited_us > timing::kCleanupTimeoutUs / 2
+                        ? done({})
+                        : search_now(service, question, done, read_bytes);
+                    return read_bytes;
+                  });
 }
 
 }  // namespace skald::stores

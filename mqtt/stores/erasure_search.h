@@ -15,7 +15,8 @@ class Service;
 
 using Searched = std::function<void(inbox::SearchAnswer)>;
 
-/// Calls `done` once, now or when the command is applied. Requires: `service` is the inbox store.
+/// Calls `done` once, after its turn (read_turns.h) or when the command is applied. Requires:
+/// `service` is the inbox store.
 void search_here(Service& service, const inbox::SearchQuestion& question, Searched done);
 
 }  // namespace skald::stores

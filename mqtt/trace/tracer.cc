@@ -98,6 +98,14 @@ Tracer::Answer Tracer::read(const Subject& subject, std::uint64_t after) {
   return answer;
 }
 
+void Tracer::forget(std::string_view tenant, absl::FunctionRef<bool(const Record&)> is_erased) {
+  for (Trace& trace : traces_) {
+    if (trace.subject.tenant != tenant || std::ranges::none_of(trace.lines, is_erased)) continue;
+    trace.lines.clear();
+    trace.bytes = 0;
+  }
+}
+
 void Tracer::tick() {
   std::erase_if(traces_, [this](const Trace& trace) { return trace.read_ms + kKeepMs < now_ms_; });
 }

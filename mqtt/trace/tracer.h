@@ -9,6 +9,8 @@
 // kBytesMax bytes, and tells its reader how many lines were missed.
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -74,6 +76,8 @@ class Tracer {
   /// Returns the lines with numbers above `after`; 0 starts at the oldest line.
   Answer read(const Subject& subject, std::uint64_t after);
 
+  /// Empties each trace of the tenant that has such a line. Its reader learns of the gap.
+  void forget(std::string_view tenant, absl::FunctionRef<bool(const Record&)> is_erased);
   /// Ends the traces that nobody reads any more.
   void tick();
   void forget(std::string_view tenant) {

@@ -2,6 +2,7 @@
 
 #include <cstdio>
 
+#include "config/base/units.h"
 #include "mqtt/admin/operations/json.h"
 #include "mqtt/admin/operations/overview.h"
 #include "tools/skald/set_up.h"
@@ -71,16 +72,30 @@ int erase_data(const admin::EraseData& command, bool yes, bool waits, const Invo
                  .c_str(),
              stdout);
   std::fflush(stdout);
-  int code = waits && !command.dry_run ? wait_for_rewrites(call) : 0;
+  std::FILE* const out = call.json ? stderr : stdout;
+  int code = 0;
+  if (done->rewrite_skipped) {
+    std::fputs(
+        "The files are not rewritten, and may have the bytes of messages that were delivered or "
+        "deleted earlier. The operator's `erase` removes those, too.\n",
+        out);
+  } else if (done->rewrite_in_s > 0) {
+    std::fprintf(out, "The nodes begin to take it out of their files in %s.\n",
+                 duration_text(done->rewrite_in_s).c_str());
+  } else if (waits && !command.dry_run) {
+    code = wait_for_rewrites(call);
+  }
   std::fflush(stdout);
-  if (!command.user.empty() && command.clients.empty())
+  if (!command.user.empty())
     code = call.fail(
-        std::string("most messages name no user, and were not searched; add the device's id with "
-                    "--client") +
-        (command.filters.empty() ? ", and its topics with --filter" : ""));
-  else if (!done->unsearched.empty() && command.filters.empty())
-    code = call.fail(
-        "some data names no author, and was not searched; add the device's topics with --filter");
+        "most messages name no user, and were not searched; erase each id that the user has ever "
+        "had "
+        "with --client, and its topics with --filter");
+  else if (!done->unsearched.empty())
+    code =
+        call.fail(command.filters.empty() ? "some data names no author, and was not searched; add "
+                                            "the device's topics with --filter"
+                                          : "some data was not searched, and may still be there");
   if (done->some_remain)
     code = call.fail(
         "some data has come anew or cannot go yet: the device may still log in or publish, or a "

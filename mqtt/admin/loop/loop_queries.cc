@@ -17,6 +17,7 @@
 #include "mqtt/admin/operations/message_row.h"
 #include "mqtt/admin/operations/trace_marks.h"
 #include "mqtt/admin/planning.h"
+#include "mqtt/auth/confinement.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/connections/connections.h"
 #include "mqtt/broker/direct/fleet_commands.h"
@@ -319,6 +320,7 @@ Part LoopQueries::part(const ForgetClients& command, const std::string& resume) 
   std::string next = each(resume, [&](broker::Connection& connection) {
     Session& session = connection.session();
     if (!is_connected(connection) || session.tenant() != command.tenant) return;
+    if (command.is_by_tenant && auth::is_operators_session(session.client_id())) return;
     session.erase_queued([&match](const mqtt::PublicationView& one) { return match.has(one); });
     if (!connection.peer().own &&
         match.has_client(session.client_id(), connection.identity()->user))
@@ -326,7 +328,15 @@ Part LoopQueries::part(const ForgetClients& command, const std::string& resume) 
                        "by an operator");
   });
   if (!next.empty()) return {Done{}, std::move(next)};
-  broker_.traffic().forget_values(command.tenant);
+  broker_.traffic().erase(command.tenant, [&match](const broker::Sampler::Sample& one) {
+    return match.has_any(one.client_id, {}, one.topic);
+  });
+  broker_.rights().denials().forget_if([&](const broker::Denial& one) {
+    return one.tenant == command.tenant && match.has_any(one.client_id, one.user, one.topic);
+  });
+  broker_.tracer().forget(command.tenant, [&match](const trace::Record& line) {
+    return match.has_any(line.client, {}, line.topic);
+  });
   broker_.stories()->forget(command.tenant, {command.clients.begin(), command.clients.end()},
                             command.user);
   return {Done{}, {}};

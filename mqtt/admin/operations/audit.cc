@@ -8,12 +8,6 @@
 
 namespace skald::admin {
 
-/// A backup has many requests. Only the one that opens its copy of the dist range counts.
-static bool begins_backup(const Question& question) {
-  const auto* copy = question.get_if<CopyRange>();
-  return copy != nullptr && copy->store == "dist" && copy->max_bytes == 0 && !copy->closes;
-}
-
 static std::optional<journal::Kind> kind_of(const Question& question) {
   if (is_dry_run(question)) return std::nullopt;
   if (!messages_of(question).empty() || question.is<SendMessage>()) return journal::Kind::publish;
@@ -39,8 +33,9 @@ static std::optional<journal::Kind> kind_of(const Question& question) {
 
 std::optional<Audit> audit_of(Question question) {
   constexpr std::size_t kShownMax = 1024;
-  if (begins_backup(question))
-    return Audit{journal::Kind::read, "backup " + hex_id(question.get<CopyRange>().copy)};
+  // Any request may be the first or the only one of a backup. Equal texts share a line.
+  if (const auto* page = question.get_if<CopyRange>(); page != nullptr && !page->closes)
+    return Audit{journal::Kind::read, "backup " + hex_id(page->copy)};
   const std::optional<journal::Kind> kind = kind_of(question);
   if (!kind) return std::nullopt;
   // Only the first page is an entry of its own. The others have equal texts, and share a line.

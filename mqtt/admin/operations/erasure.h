@@ -18,11 +18,15 @@ struct Erased {
   std::uint64_t stream_messages = 0;
   std::uint64_t receipts = 0;
   std::vector<std::string> clients{};     ///< the ids by which it has searched
-  std::vector<std::string> unsearched{};  ///< data that only a filter or client id can find
+  std::vector<std::string> unsearched{};  ///< the places that it has left out, in words
   bool some_remain = false;               ///< its last search has still found something
   bool more = false;                      ///< repeat the request to go on
+  /// Both only for a tenant's token: it has found nothing, so the files stay as they are; or their
+  /// rewrite waits for this time.
+  bool rewrite_skipped = false;
+  std::uint64_t rewrite_in_s = 0;
   SKALD_RECORD(tenant, dry_run, sessions, messages, retained, stream_messages, receipts, clients,
-               unsearched, some_remain, more)
+               unsearched, some_remain, more, rewrite_skipped, rewrite_in_s)
 };
 
 struct EraseData : BulkDeletion {
@@ -32,15 +36,18 @@ struct EraseData : BulkDeletion {
       .help = "erase all data of a client, a user or topics, also from the files",
       .details =
           "It erases all that meets any condition. While `more` is true, send the same request to "
-          "the "
-          "same node within 10 s. Afterwards the nodes rewrite their files, until `rewritten` of "
-          "each has reached `rewrites` in `status`.",
+          "the same node within 10 s. It is complete only if `unsearched` is empty and "
+          "`some_remain` is false. "
+          "Afterwards the nodes rewrite their files, until `rewritten` of "
+          "each has reached `rewrites` in `status`. For a tenant's token they begin after "
+          "`rewrite_in_s`, or not at all with `rewrite_skipped`.",
       .role = config::Role::operate,
       .confinement = Confinement::by_tenant};
 
   std::vector<std::string> clients{};
   std::string user{};
   std::vector<std::string> filters{};
+  bool is_by_tenant = false;  ///< no parameter; see inbox::ErasureTarget
 
   Parameters parameters() {
     return {{"tenant", as_name(&tenant), "--tenant", "name of a tenant; \"default\" if absent"},
@@ -87,21 +94,25 @@ struct EraseData : BulkDeletion {
   }
 };
 
-/// Erases what loops have only in memory: sessions and their queues, stories, and last values.
+/// Erases what nodes have only in memory: sessions and their queues, stories, samples, denials,
+/// traces, and the details of problems.
 struct ForgetClients {
-  static constexpr OperationInfo kInfo{.name = "forget_clients",
-                                       .handler = {Handler::parts, Handler::loops, Handler::all}};
+  static constexpr OperationInfo kInfo{
+      .name = "forget_clients",
+      .handler = {Handler::parts, Handler::own | Handler::loops, Handler::all}};
 
   std::string tenant{};
   std::vector<std::string> clients{};
   std::string user{};
   std::vector<std::string> filters{};
+  bool is_by_tenant = false;
 
   Parameters parameters() {
     return {{"tenant", as_name(&tenant)},
             {"clients", derived_list(&clients)},
             {"user", as_string(&user)},
-            {"filters", derived_list(&filters)}};
+            {"filters", derived_list(&filters)},
+            {"by_tenant", &is_by_tenant}};
   }
 };
 

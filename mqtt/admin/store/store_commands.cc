@@ -92,7 +92,9 @@ Answer answer_to(const stores::CleanupOrder& order, const stores::CleanupCounts&
                 order.erasure->clients,
                 {counts.unsearched.begin(), counts.unsearched.end()},
                 !counts.more && counts.hits > 0,
-                counts.more};
+                counts.more,
+                counts.skips_rewrite,
+                counts.skips_rewrite ? 0 : counts.rewrite_in_s};
 }
 
 /// Returns nullopt unless the command is a bulk deletion.
@@ -114,7 +116,7 @@ std::optional<stores::CleanupOrder> cleanup_order_of(const Question& command) {
   if (const auto* erase = command.get_if<EraseData>()) {
     return Order{.selection = {.tenant = erase->tenant},
                  .dry_run = erase->dry_run,
-                 .erasure = {{erase->clients, erase->user, erase->filters}}};
+                 .erasure = {{erase->clients, erase->user, erase->filters, erase->is_by_tenant}}};
   }
   const auto* purge = command.get_if<PurgeTenant>();
   if (purge == nullptr) return std::nullopt;

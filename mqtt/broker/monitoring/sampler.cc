@@ -48,6 +48,12 @@ std::int64_t Sampler::draw_gap() {
   return static_cast<std::int64_t>(random_.between(1, static_cast<std::uint64_t>(2 * stride_ - 1)));
 }
 
+void Sampler::erase_if(Test is_erased) {
+  std::erase_if(samples_, is_erased);
+  bytes_ = 0;
+  for (const Sample& one : samples_) bytes_ += memory_of(one);
+}
+
 void Sampler::trim(std::size_t bytes_max, mqtt::TimeMs now_ms) {
   while (!samples_.empty() && (bytes_ > bytes_max || samples_.front().at_ms + kAgeMaxMs < now_ms)) {
     since_ms_ = samples_.front().at_ms;

@@ -9,6 +9,8 @@
 // Memory is bounded by trim(). An event that is not kept costs a comparison and a subtraction.
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -50,6 +52,9 @@ class Sampler {
   void end_second();
   /// Drops the samples that are older than kAgeMaxMs, and the oldest beyond `bytes_max`.
   void trim(std::size_t bytes_max, mqtt::TimeMs now_ms);
+
+  using Test = absl::FunctionRef<bool(const Sample&)>;
+  void erase_if(Test is_erased);
 
   /// The oldest first.
   const std::deque<Sample>& samples() const { return samples_; }

@@ -61,6 +61,16 @@ void Traffic::forget(absl::FunctionRef<bool(std::string_view)> is_gone) {
   last_name_ = nullptr;
 }
 
+void Traffic::erase(std::string_view tenant, Sampler::Test is_erased) {
+  values_.forget([tenant](std::string_view one) { return one == tenant; });
+  const auto own = tenants_.find(tenant);
+  if (own == tenants_.end()) return;
+  for (Sampler* sampler : {&own->second.publishes, &own->second.connects}) {
+    sampler->erase_if(is_erased);
+    charge({own->first, sampler});
+  }
+}
+
 void Traffic::add(Sampler& sampler, std::string_view client_id, std::string_view topic,
                   std::size_t bytes) {
   const std::size_t before = charge_of(sampler);

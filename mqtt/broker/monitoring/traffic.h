@@ -51,9 +51,8 @@ class Traffic {
                   const mqtt::PublicationView& publication);
   void connected(std::string_view tenant, std::string_view client_id);
   void forget(absl::FunctionRef<bool(std::string_view tenant)> is_gone);
-  void forget_values(std::string_view tenant) {
-    values_.forget([tenant](std::string_view one) { return one == tenant; });
-  }
+  /// Forgets these samples of the tenant, and all its last values.
+  void erase(std::string_view tenant, Sampler::Test is_erased);
   void tick();
 
   const ByTenant& tenants() const { return tenants_; }

@@ -133,7 +133,7 @@ const admin::Statistics& MqttNode::statistics() const { return monitor_->statist
 
 // -- the host
 
-const problem::Watch& MqttNode::Admin::problems() const { return node_.monitor_->watch(); }
+problem::Watch& MqttNode::Admin::problems() const { return node_.monitor_->watch(); }
 
 journal::Buffer& MqttNode::Admin::journal() { return node_.monitor_->journal(); }
 
@@ -251,7 +251,7 @@ void MqttNode::Admin::ask(admin::Executor whom, admin::PartWanted wanted) {
                    [this, wanted, reply](stores::Service& service) mutable {
                      wanted.away = queries_of(service).find_away(*wanted.what);
                      if (wanted.away && !node_.loops_.empty()) return ask({}, wanted);
-                     reply(queries_of(service).answer(wanted));
+                     queries_of(service).answer(wanted, reply);
                    });
 }
 

@@ -33,7 +33,7 @@ class MqttNode::Admin final : private admin::Host, private client::Streams {
   class SetUpThread;
 
   // admin::Host
-  const problem::Watch& problems() const override;
+  problem::Watch& problems() const override;
   journal::Buffer& journal() override;
   client::Streams& streams() override { return *this; }
   admin::ProcessStatus status() const override;
