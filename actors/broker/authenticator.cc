@@ -14,6 +14,7 @@
 #include "actors/messages/rules.h"
 #include "actors/process/log.h"
 #include "config/base/assert.h"
+#include "mqtt/auth/creations.h"
 #include "mqtt/auth/service.h"
 #include "mqtt/broker/loop/login_options.h"
 
@@ -55,9 +56,10 @@ void note_failure(NodeState& node, const char* key, const http::Client::Response
 
 /// Sends the request to the HTTP service. `request.done` is normally called on the HTTP client's
 /// thread.
-void post(AuthenticatorState& state, http::Client::Request request) {
+void post(AuthenticatorState& state, const NodeState& node, http::Client::Request request) {
   // A reload may have removed the service.
   if (request.url.empty()) return request.done({.error = "it is no longer configured"});
+  request.scope = auth::newest_creation(*node.records.newest());
   state.http->post(std::move(request));
 }
 
@@ -72,8 +74,9 @@ void ask_about_login(Authenticator* self, NodeState& node, auth::Login login) {
     if (answer.result == auth::ServiceResult::failed) note_failure(node, "http_url", response);
     send_to(authenticator, LoginResponse{login, answer});
   };
-  post(self->state, {http::Client::Kind::login, self->state.options.http_url, std::move(question),
-                     std::move(done), std::move(tenant), std::move(source)});
+  post(self->state, node,
+       {http::Client::Kind::login, self->state.options.http_url, std::move(question),
+        std::move(done), std::move(tenant), std::move(source)});
 }
 
 void ask_about_rights(Authenticator* self, NodeState& node, const ServiceQuestion& question) {
@@ -85,7 +88,7 @@ void ask_about_rights(Authenticator* self, NodeState& node, const ServiceQuestio
     if (result == auth::ServiceResult::failed) note_failure(node, "http_rights_url", response);
     send_to(requester, RightsResponse{token, use, result, response.lasts_ms});
   };
-  post(self->state,
+  post(self->state, node,
        {question.use.renewal ? Kind::renewal : Kind::packet, self->state.options.http_rights_url,
         question.body, std::move(done), question.tenant, question.source});
 }

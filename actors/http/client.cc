@@ -168,7 +168,8 @@ void Client::start_some(Kind kind) {
 
 bool Client::answer_from_memory(const Request& request) {
   const std::uint64_t now = now_ms();
-  const auth::RememberedAnswer* answer = memory_.find(request.url, request.body, now);
+  const auth::RememberedAnswer* answer =
+      memory_.find(request.url + request.scope, request.body, now);
   if (answer == nullptr) return false;
   ++counters_.remembered;
   request.done({answer->status, answer->body, answer->until_ms - now});
@@ -228,8 +229,8 @@ bool Client::finish_some() {
     const Request& request = exchange->request;
     waiting_[index_of(request.kind)].finished(request.tenant);
     if (status == 200 || status == 204) {
-      memory_.add(request.url, request.body, status, exchange->answer, now_ms(), request.tenant,
-                  request.source);
+      memory_.add(request.url + request.scope, request.body, status, exchange->answer, now_ms(),
+                  request.tenant, request.source);
     }
     request.done({status, exchange->answer, std::uint64_t{options_.remember_s} * 1000,
                   curl_easy_strerror(result)});

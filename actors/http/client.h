@@ -66,6 +66,7 @@ class Client {
     Done done;
     std::string tenant{};  // empty: not known
     std::string source{};  // within the tenant: the user or address that has caused it
+    std::string scope{};   ///< a cached answer counts only for requests with the same scope
   };
 
   static constexpr std::size_t kAnswerMax = 64 * 1024;

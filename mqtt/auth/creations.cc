@@ -39,6 +39,10 @@ Creation creation_of(const records::Table& table, std::string_view tenant, std::
   return creation_in(table.find(creation_key(tenant, user)));
 }
 
+std::string_view newest_creation(const records::Table& table) {
+  return table.find(newest_creation_key());
+}
+
 void set_creation(const records::Table& table, std::string_view tenant, std::string_view user,
                   Creation creation, records::Changes& changes) {
   creation.version = records::version_of(table) + 1;

@@ -34,6 +34,8 @@ struct Creation {
 std::string creation_key(std::string_view tenant, std::string_view user = {});
 Creation creation_of(const records::Table& table, std::string_view tenant,
                      std::string_view user = {});
+/// Bytes that change with the creation of any tenant, for caches that do not know their tenants.
+std::string_view newest_creation(const records::Table& table);
 /// Appends the changes that store a creation. They set its `version`.
 void set_creation(const records::Table& table, std::string_view tenant, std::string_view user,
                   Creation creation, records::Changes& changes);
