@@ -144,24 +144,41 @@ void StateMachine::run(Work& work, const AskReceipt& ask) {
   answer_with(work, found, {is_late ? Answer::too_late : Answer::done, {*receipt}});
 }
 
-void StateMachine::visit_receipts(
+/// A position is a mark, and the prefix of the last client.
+std::string StateMachine::visit_receipts(
     std::uint8_t hash, const std::string& tenant, const std::string& id, bool with_others,
+    std::string_view after, std::int64_t& steps,
     absl::FunctionRef<void(std::string_view, const Receipt*)> visit) const {
+  constexpr char kInReceipts = 'r', kInSessions = 's';
   const std::string first = tenant_prefix(hash, tenant);
   const std::uint64_t number = receipt_number(id);
-  receipts_.each(first, number, [&](std::string_view prefix, Receipt receipt) {
-    const Session* const session = receipt.seq == 0 ? nullptr : find(name_of(prefix)).session;
-    if (session != nullptr && session->inbox != nullptr && may_be_sent(*session, receipt.seq))
-      receipt.outcome = Receipt::Outcome::in_flight;
-    if (receipt.id == id) visit(prefix, &receipt);
-  });
+  const std::string_view last = after.substr(after.empty() ? 0 : 1);
+  std::string next;
+  SessionOrder::Probe from{std::uint64_t{hash} << 56, {}};
+  if (after.starts_with(kInSessions)) {
+    from = {name_hash(name_of(last)), last};
+  } else {
+    receipts_.each(first, last, number, [&](std::string_view prefix, const Receipt* found) {
+      if (found != nullptr && found->id == id) {
+        Receipt receipt = *found;
+        const Session* const session = receipt.seq == 0 ? nullptr : find(name_of(prefix)).session;
+        if (session != nullptr && session->inbox != nullptr && may_be_sent(*session, receipt.seq))
+          receipt.outcome = Receipt::Outcome::in_flight;
+        visit(prefix, &receipt);
+      }
+      if (--steps <= 0) next = kInReceipts + std::string(prefix);
+      return next.empty();
+    });
+  }
   const SessionSet& all = table_.sessions();
-  for (auto at = all.upper_bound(SessionOrder::Probe{std::uint64_t{hash} << 56, {}});
-       with_others && at != all.end() && hash_byte(at->hash) == hash; ++at) {
+  for (auto at = all.upper_bound(from);
+       with_others && next.empty() && at != all.end() && hash_byte(at->hash) == hash; ++at) {
     const std::string_view prefix = at->session->key();
     if (prefix.starts_with(first) && receipts_.find(prefix, number) == nullptr)
       visit(prefix, nullptr);
+    if (--steps <= 0) next = kInSessions + std::string(prefix);
   }
+  return next;
 }
 
 void StateMachine::run(Work& work, const ReportDirect& report) {

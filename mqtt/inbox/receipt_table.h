@@ -33,12 +33,14 @@ class ReceiptTable {
   // `prefix` is the client's inbox_prefix(). Pointers are valid until the next change.
   const Receipt* find(std::string_view prefix, std::uint64_t number) const;
   const Receipt* find_queued(std::string_view prefix, Seq seq) const;
-  /// Calls visit(prefix, receipt) for those of this number whose prefixes begin with `first`.
-  void each(std::string_view first, std::uint64_t number, auto visit) const {
-    for (auto at = clients_.lower_bound(first);
+  /// Calls visit(prefix, receipt) for the clients above `after` whose prefixes begin with `first`,
+  /// until that returns false. `receipt` is the client's of this number, or null.
+  void each(std::string_view first, std::string_view after, std::uint64_t number,
+            auto visit) const {
+    for (auto at = after.empty() ? clients_.lower_bound(first) : clients_.upper_bound(after);
          at != clients_.end() && at->first.starts_with(first); ++at) {
-      if (const auto one = at->second.by_number.find(number); one != at->second.by_number.end())
-        visit(at->first, one->second);
+      const auto one = at->second.by_number.find(number);
+      if (!visit(at->first, one == at->second.by_number.end() ? nullptr : &one->second)) return;
     }
   }
   bool is_full(std::string_view prefix) const;

@@ -118,10 +118,12 @@ class StateMachine {
   }
 
   /// Calls `visit` with the inbox_prefix() of the tenant's clients that have this hash byte and a
-  /// receipt of this id. `with_others` adds its other sessions, with null.
-  void visit_receipts(std::uint8_t hash, const std::string& tenant, const std::string& id,
-                      bool with_others,
-                      absl::FunctionRef<void(std::string_view, const Receipt*)> visit) const;
+  /// receipt of this id. `with_others` adds its other sessions, with null. Each client that it
+  /// looks at lowers `steps`, and `visit` may do so too. When none are left, it returns the `after`
+  /// of the next call. At the end it returns an empty text.
+  std::string visit_receipts(std::uint8_t hash, const std::string& tenant, const std::string& id,
+                             bool with_others, std::string_view after, std::int64_t& steps,
+                             absl::FunctionRef<void(std::string_view, const Receipt*)> visit) const;
   bool has_receipt(std::string_view prefix, std::string_view id) const {
     return receipts_.find(prefix, receipt_number(id)) != nullptr;
   }

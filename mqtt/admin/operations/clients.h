@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <cstring>
 #include <string>
 #include <utility>
 #include <vector>
@@ -157,7 +158,9 @@ struct ListClients {
     return {};
   }
   bool fits_id(std::string_view id) const {
-    return id.starts_with(prefix) && id.find(contains) != std::string_view::npos;
+    // Unlike find(), memmem() does not take the product of the two lengths.
+    return id.starts_with(prefix) &&
+           (contains.empty() || memmem(id.data(), id.size(), contains.data(), contains.size()));
   }
   void merge(Clients& whole, Clients& part) const {
     whole.more |= join_clients(whole.clients, part.clients, rows_of(limit), !sort.empty());

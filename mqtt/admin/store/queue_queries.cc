@@ -219,10 +219,11 @@ Part part(host::Store& store, const ListSinks&, const std::string& resume) {
 
 Part part(host::Store& store, const PeekQueue& question, const std::string& resume, WallTime wall) {
   QueueDetail found;
+  const std::string id = queue::id_of(question.name);
   std::string next = each_queue(store, resume, [&](const LedQueue& one) {
     if (*one.tenant != question.tenant ||
-        (one.name() != question.name && one.state->id() != queue::id_of(question.name) &&
-         queue::shown_id(one.state->id(), one.changed_filter()) != queue::id_of(question.name) &&
+        (one.name() != question.name && one.state->id() != id &&
+         queue::shown_id(one.state->id(), one.changed_filter()) != id &&
          queue::alias_of(one.name()) != question.name))
       return;
     found.queue = {describe_queue(store, one)};

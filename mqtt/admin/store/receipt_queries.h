@@ -9,14 +9,19 @@
 
 namespace skald::admin {
 
-/// Searches whole hash bytes (mqtt/inbox/keys.h), because no split divides one.
+/// Searches by hash bytes (mqtt/inbox/keys.h), because no split divides one. A position is such a
+/// byte, and the position within it.
 inline Part list_receipts(stores::Service& service, const ListReceipts& question,
                           const std::string& resume) {
-  constexpr std::size_t kVisitsMax = 2000, kVisitsOfByte = 128;
+  // A step is the work for one client with short names, which takes about a microsecond.
+  constexpr std::size_t kStepsAtOnce = 4000, kStepsOfByte = 128, kBytesOfStep = 512;
+  constexpr std::size_t kFiltersOfStep = 16;
   ReceiptSum sum;
-  std::size_t visits = 0;
+  std::int64_t steps = kStepsAtOnce;
   const auto add = [&](std::string client, const inbox::Receipt* receipt) {
-    ++visits;
+    const std::size_t bytes =
+        client.size() + (receipt ? receipt->topic.size() + receipt->response_topic.size() : 0);
+    steps -= (1 + question.topics.size() / kFiltersOfStep) * (1 + bytes / kBytesOfStep);
     sum.is_cancelled |= client == inbox::kWholeFleet;
     if (client.starts_with(inbox::kOwnClientIds) || !client.starts_with(question.prefix)) return;
     if (receipt != nullptr &&
@@ -39,19 +44,23 @@ inline Part list_receipts(stores::Service& service, const ListReceipts& question
         add(std::move(id), nullptr);
     }
   }
+  std::string after = resume.substr(resume.empty() ? 0 : 1);
   for (unsigned byte = resume.empty() ? 0 : static_cast<std::uint8_t>(resume[0]); byte < 256;
        ++byte) {
     const std::string key(1, static_cast<char>(byte));
-    if (visits >= kVisitsMax) return {std::move(sum), key};
+    if (steps <= 0) return {std::move(sum), key};
     range::Range* const range = placement.led_here(key);
+    // A byte that was left halfway is listed twice, so that ListReceipts::finish() refuses the sum.
+    if (range == nullptr && !std::exchange(after, {}).empty()) sum.searched.push_back(byte);
     if (range == nullptr) continue;
-    visits += kVisitsOfByte;
-    sum.searched.push_back(byte);
-    stores::inbox_of(*range).visit_receipts(
+    steps -= kStepsOfByte;
+    if (after.empty()) sum.searched.push_back(byte);
+    after = stores::inbox_of(*range).visit_receipts(
         static_cast<std::uint8_t>(byte), question.tenant, question.id, !question.prefix.empty(),
-        [&](std::string_view prefix, const inbox::Receipt* receipt) {
+        after, steps, [&](std::string_view prefix, const inbox::Receipt* receipt) {
           add(inbox::name_of(prefix).client_id, receipt);
         });
+    if (!after.empty()) return {std::move(sum), key + after};
   }
   return {std::move(sum), {}};
 }

@@ -35,8 +35,15 @@ std::string Histories::Page::next() const {
 /// Prefers a stream whose index helps.
 Result<const dist::QueueReceiver*> Histories::choose(const Query& query) {
   std::vector<const dist::QueueReceiver*> all = loop_.dispatch.streams(query.tenant);
-  std::ranges::sort(all, {}, [&query](const dist::QueueReceiver* one) {
-    return std::tuple(!one->layout.key_fixed_by(query.filter), std::string_view(one->queue));
+  // A tenant may have thousands of streams, and a long filter takes time.
+  std::erase_if(all, [&query](const dist::QueueReceiver* one) {
+    return !query.stream.empty() && topic::parse_stream(one->queue).name != query.stream;
+  });
+  std::map<std::uint32_t, bool> is_indexed;  // by the levels of a key
+  std::ranges::sort(all, {}, [&](const dist::QueueReceiver* one) {
+    const auto [known, is_new] = is_indexed.try_emplace(one->layout.key_levels);
+    if (is_new) known->second = one->layout.key_fixed_by(query.filter).has_value();
+    return std::tuple(!known->second, std::string_view(one->queue));
   });
   constexpr std::size_t kPartsBytes = 1000;
   std::string parts;
