@@ -1,6 +1,7 @@
 #include "config/toml_scan.h"
 
 #include <cstdint>
+#include <cstring>
 #include <utility>
 
 #include "config/base/hex.h"
@@ -29,6 +30,9 @@ class Scanner {
       if (quotes && quote_.empty() && !in_comment_ && !may_open_string()) {
         return refused("has a quote where no string can begin");
       }
+      const bool begins_item = quote_.empty() && !in_comment_ && std::strchr("=,.[{", byte);
+      if (begins_item && ++items_ > kMaxTomlItems)
+        return {ScanProblem{line_, "has more than 1048576 keys and values up to here"}, {}, true};
       const std::size_t before = at_;
       const std::string_view quote_before = quote_;
       step(text_[at_]);
@@ -129,6 +133,7 @@ class Scanner {
 
   std::string_view text_;
   std::size_t at_ = 0;
+  std::size_t items_ = 0;
   std::size_t line_ = 1;
   std::string ascii_;
   bool in_comment_ = false;

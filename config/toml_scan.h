@@ -13,6 +13,11 @@
 
 namespace skald::config {
 
+/// The largest text that `export` prints, and that `diff` and `apply` take.
+inline constexpr std::size_t kMaxSetUpBytes = 64 << 20;
+/// The most keys and values of a text, counted by their punctuation. Each costs the parser memory.
+inline constexpr std::size_t kMaxTomlItems = 1 << 20;
+
 struct ScanProblem {
   std::size_t line = 0;
   std::string_view what;
@@ -21,6 +26,7 @@ struct ScanProblem {
 struct ScannedToml {
   std::optional<ScanProblem> problem;  // the first offending byte
   std::string ascii;                   // for the parser; set if there is no problem
+  bool has_too_many = false;           // the problem is kMaxTomlItems
 };
 
 /// Converts `text` to ASCII. This is not a full syntax check; that is left to the parser.

@@ -5,6 +5,8 @@
 #include "actors/loop/envelope.h"
 #include "actors/messages/admin.h"
 #include "actors/sink/sinks.h"
+#include "mqtt/admin/operations/chart.h"
+#include "mqtt/admin/operations/debugging.h"
 #include "mqtt/admin/operations/maintenance.h"
 #include "mqtt/admin/own_operations.h"
 
@@ -20,13 +22,20 @@ BlockingAsk::Send asking_as(caf::actor_addr admin, admin::Origin origin) {
 AdminJobs::AdminJobs(NodeState& node, caf::actor_addr admin)
     : node_(node),
       admin_(admin),
-      set_up_(node, asking_as(admin, {admin::Origin::own_thread, "a change of the set-up"})) {}
+      set_up_(node, asking_as(admin, {admin::Origin::own_thread, "a change of the set-up"})),
+      set_up_reader_(node, asking_as(admin, {admin::Origin::own_thread, "a look at the set-up"})) {}
 
 void AdminJobs::run(admin::Executor::Kind kind, admin::OperatorCommand job) {
   const admin::Reply reply = [to = admin_, number = job.requester](admin::Answer answer) {
     send_to(caf::actor_cast<caf::actor>(to), Commanded{number, std::move(answer)});
   };
   if (kind == admin::Executor::set_up) return set_up_.submit(std::move(job.command), reply);
+  if (kind == admin::Executor::set_up_reader)
+    return set_up_reader_.submit(std::move(job.command), reply);
+  if (auto* draw = job.command.get_if<admin::DrawChart>()) {
+    if (!charts_) charts_.emplace().start();
+    return charts_->submit([draw = std::move(*draw), reply] { reply(draw.answer()); });
+  }
   if (kind == admin::Executor::hasher) {
     if (!hasher_) hasher_.emplace().start();
     return hasher_->submit([&node = node_, job = std::move(job), reply] {

@@ -1,5 +1,6 @@
 // Runs those commands of operators that need a thread which is no actor: hashes of passwords, the
-// set-up, tests of sinks, reloads, and the gateway of the console. Each thread starts on demand.
+// set-up, charts, tests of sinks, reloads, and the gateway of the console. Each thread starts on
+// demand.
 //
 // Owned by the admin actor, which gets each answer as Commanded.
 #pragma once
@@ -34,11 +35,14 @@ class AdminJobs {
   NodeState& node_;
   const caf::actor_addr admin_;
   SetUpThread set_up_;
+  SetUpThread set_up_reader_;
   std::unique_ptr<ConsoleGateway> console_;  // it closes when it is idle
   std::optional<admin::Answer> console_open_;
   std::vector<admin::Reply> console_requesters_;
   std::optional<Background> sink_tester_;
-  // Its queue is bounded, because the monitor passes on at most Monitor::kQuestionsMax requests.
+  // Their queues are bounded, because the monitor passes on at most Monitor::kQuestionsMax
+  // requests.
+  std::optional<Background> charts_;
   std::optional<Background> hasher_;
 };
 

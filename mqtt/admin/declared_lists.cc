@@ -32,10 +32,9 @@ void take_row(const StreamInfo& row, config::Options& tables, Declared& all) {
 }
 
 template <class List>
-Status take_pages(BlockingCalls& calls, const std::string& tenant, std::string_view prefix,
-                  auto rows, Declared& all) {
+Status take_pages(BlockingCalls& calls, std::string_view prefix, auto rows, Declared& all) {
   config::Options tables;
-  for (List list{tenant, std::string(prefix), {}, {}, kRowsMax};;) {
+  for (List list{{}, std::string(prefix), {}, {}, kRowsMax};;) {
     const auto page = expect<typename List::Answer>(calls.ask(list));
     if (!page) return page.error();
     for (const auto& row : (*page).*rows) {
@@ -70,29 +69,33 @@ Error silence_of(const setup::Id& id) {
   return {"the range of the " + id.title() + " does not answer; try again"};
 }
 
-}  // namespace
-
-Result<setup::Held> held_by(const setup::Id& id, BlockingCalls& calls) {
+Result<setup::Held> held_in(const setup::Id& id, const auto& rows) {
+  config::Options unused;
   Declared all;
-  const Status done =
-      id.kind == setup::Kind::queue
-          ? take_pages<ListQueues>(calls, id.tenant, id.name, &Queues::queues, all)
-          : take_pages<ListStreams>(calls, id.tenant, id.name, &Streams::streams, all);
-  if (!done) return done.error();
+  for (const auto& row : rows) take_row(row, unused, all);
   if (!all.held.contains(id)) return silence_of(id);
   return all.held[id];
+}
+
+}  // namespace
+
+Result<setup::Held> held_by(const setup::Id& id, const Queues& list) {
+  return held_in(id, list.queues);
+}
+Result<setup::Held> held_by(const setup::Id& id, const Streams& list) {
+  return held_in(id, list.streams);
 }
 
 Result<Declared> list_declared(const Node& node, BlockingCalls& calls, bool only_of_sinks) {
   const std::vector<setup::Id> expected = routed(node);
   Declared all;
   const auto queues = [&](std::string_view prefix) {
-    return take_pages<ListQueues>(calls, {}, prefix, &Queues::queues, all);
+    return take_pages<ListQueues>(calls, prefix, &Queues::queues, all);
   };
   Status done = queues(only_of_sinks ? config::kSinkQueue : "");
   if (done) {
     done = only_of_sinks ? queues(config::kSinkDeadQueue)
-                         : take_pages<ListStreams>(calls, {}, "", &Streams::streams, all);
+                         : take_pages<ListStreams>(calls, "", &Streams::streams, all);
   }
   if (!done) return done.error();
   for (const setup::Id& id : expected) {

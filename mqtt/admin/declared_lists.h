@@ -7,6 +7,9 @@
 
 namespace skald::admin {
 
+struct Queues;
+struct Streams;
+
 struct Declared {
   setup::Definitions definitions;  ///< with the queues of sinks
   std::map<setup::Id, setup::Held> held;
@@ -15,7 +18,9 @@ struct Declared {
 /// Blocks while it asks the ranges. Fails if one that has a route is missing from their answers.
 /// With `only_of_sinks`, it asks only for the queues of sinks.
 Result<Declared> list_declared(const Node& node, BlockingCalls& calls, bool only_of_sinks);
-/// Asks the ranges of one queue or stream. Fails if they do not answer.
-Result<setup::Held> held_by(const setup::Id& id, BlockingCalls& calls);
+/// What a queue or stream holds, by a list that begins with it. Fails if its ranges have not
+/// answered.
+Result<setup::Held> held_by(const setup::Id& id, const Queues& list);
+Result<setup::Held> held_by(const setup::Id& id, const Streams& list);
 
 }  // namespace skald::admin

@@ -126,7 +126,8 @@ void Dispatcher::execute(Question question, const Requester& by) {
     case Handler::first_loop:
       return pass_to({Executor::loop, 0});
     case Handler::set_up:
-      return pass_to({Executor::set_up});
+      return pass_to(
+          {descriptor_of(question).is_command() ? Executor::set_up : Executor::set_up_reader});
     case Handler::cluster:
       if (!node_.has_cluster()) return by.reply(Refused{kNoCluster});
       return pass_to({Executor::cluster});

@@ -137,6 +137,15 @@ void OwnOperations::handle(SinkCommand& command, const Requester& by) {
   sink_test_ = calls_.command({Executor::process}, command, by.reply);
 }
 
+template <>
+void OwnOperations::handle(ShowChart& question, const Requester& by) {
+  calls_.command(kFirstLoop, question, [this, question, reply = by.reply](Answer found) {
+    if (!found.is<ChartMessages>()) return reply(std::move(found));
+    calls_.command({Executor::charts}, DrawChart{question, std::move(found.get<ChartMessages>())},
+                   reply);
+  });
+}
+
 // -- through own clients
 
 /// True if an own client may connect to the tenant. Otherwise refuses the request.

@@ -28,6 +28,10 @@ void Planning::try_step(setup::Step step, Differences plan) const {
 Planning Planning::trying(const records::Changes& changes) const {
   TryOnTraffic tried;
   tried.add(changes, *node.records());
+  return trying(std::move(tried));
+}
+
+Planning Planning::trying(TryOnTraffic tried) const {
   Planning first = *this;
   if (tried.empty()) return first;
   first.done = [tried, last = *this](Result<Differences> plan) {

@@ -16,7 +16,10 @@
 
 namespace skald::admin {
 
-/// Asks run_set_up() what one step would lose. Its answer is a plan. Only the node itself asks it.
+struct TryOnTraffic;
+
+/// Asks run_set_up() what one step about a tenant would lose. Its answer is a plan. Only the node
+/// itself asks it, and only for its operators.
 struct TryStep {
   static constexpr OperationInfo kInfo{.name = "try_step"};
 
@@ -63,8 +66,10 @@ struct Planning {
 
   /// Ends the planning. The last effect of `plan` gets the loss of `step`, which then needs a yes.
   void try_step(setup::Step step, Differences plan) const;
-  /// Returns a planning that, before it ends, tries the changed roles and users on recent traffic.
+  /// Returns a planning that, before it ends, tries changes of roles, users or filters on recent
+  /// traffic.
   Planning trying(const records::Changes& changes) const;
+  Planning trying(TryOnTraffic tried) const;
 
  private:
   template <class Expected>

@@ -21,12 +21,14 @@ using Reply = std::function<void(Answer)>;
 /// One of those on this node that answer operators.
 struct Executor {
   enum Kind : std::uint8_t {
-    loop,     ///< LoopQueries
-    store,    ///< StoreQueries, and run_command()
-    cluster,  ///< cluster_commands.h
-    hasher,   ///< a thread for hash_of_password()
-    set_up,   ///< a thread for run_set_up()
-    process,  ///< for ReloadFiles, OpenConsole, and the test of a sink
+    loop,           ///< LoopQueries
+    store,          ///< StoreQueries, and run_command()
+    cluster,        ///< cluster_commands.h
+    hasher,         ///< a thread for hash_of_password()
+    charts,         ///< a thread for DrawChart
+    set_up,         ///< a thread for run_set_up()
+    set_up_reader,  ///< another one for questions, so that no change waits for them
+    process,        ///< for ReloadFiles, OpenConsole, and the test of a sink
   };
   static Executor of(StoreKind kind) { return {store, static_cast<std::uint16_t>(kind)}; }
 

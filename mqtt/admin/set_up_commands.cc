@@ -4,6 +4,7 @@
 
 #include "config/load.h"
 #include "config/sinks.h"
+#include "config/toml_scan.h"
 #include "mqtt/admin/bridge_changes.h"
 #include "mqtt/admin/declared_lists.h"
 #include "mqtt/admin/known_tenants.h"
@@ -44,6 +45,20 @@ setup::Definitions queues_of(const setup::Step& step) {
   return config::definitions_of(std::move(queues));
 }
 
+/// The refusal of an export that `apply` would not take.
+Error too_large(const setup::Definitions& all) {
+  std::map<std::string_view, std::size_t> bytes{{auth::kDefaultTenant, 0}};
+  for (const auto& [id, one] : all) {
+    if (id.holds_messages())
+      bytes[id.tenant] += id.name.size() + config::text_in(one, "filter").size();
+  }
+  const auto most = std::ranges::max_element(bytes, {}, [](const auto& one) { return one.second; });
+  return {
+      "the set-up has more than 64 MiB, or more than a million keys and values; the queues and "
+      "streams of the tenant " +
+      std::string(most->first) + " take the most room, and its TotalQueues limits them"};
+}
+
 /// One command, from reading the cluster to its answer.
 class SetUpRun {
  public:
@@ -54,12 +69,6 @@ class SetUpRun {
   const std::vector<Difference>& effects() const { return effects_; }
 
   Result<Answer> run(const TryStep& trial) {
-    const setup::Id& id = trial.step.id;
-    if (id.holds_messages()) {
-      const Result<setup::Held> held = held_by(id, calls_);
-      if (!held) return held.error();
-      declared_.held[id] = *held;
-    }
     steps_ = {trial.step};
     return answer_after(describe_steps());
   }
@@ -67,7 +76,10 @@ class SetUpRun {
   Result<Answer> run(const ExportSetUp&) {
     if (const Status known = read(false); !known) return known.error();
     for (auto& [id, one] : present_.definitions) one = setup::concealed(id, std::move(one));
-    return Answer(Exported{config::toml_of(present_.definitions)});
+    Exported all{config::toml_of(present_.definitions)};
+    if (all.toml.size() > config::kMaxSetUpBytes || config::scan_toml(all.toml).has_too_many)
+      return too_large(present_.definitions);
+    return Answer(std::move(all));
   }
 
   Result<Answer> run(const ListDefinitions&) {

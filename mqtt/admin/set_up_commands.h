@@ -12,7 +12,8 @@ namespace skald::admin {
 /// Without its loss.
 Difference effect_of(const setup::Step& step);
 
-/// Blocks for some seconds at most. Run only one at a time on a node. It also answers TryStep.
+/// Blocks for some seconds at most. Run only one command at a time on a node; a question may run
+/// beside it. It also answers TryStep.
 Answer run_set_up(const Question& command, const Node& node, BlockingCalls& calls);
 
 /// Fails if the command would change a queue or stream that a file or `apply` has defined. Those

@@ -17,22 +17,9 @@ constexpr std::uint64_t kStepLengthsMs[] = {
     120'000, 600'000, 1'800'000, 3'600'000, 7'200'000, 21'600'000, 43'200'000, 86'400'000};
 
 /// Time goes into values rather than bytes, and a payload can have a value in every second byte.
-/// So each value costs this much of the budget, and a payload with more values is not read.
-constexpr std::size_t kValueCostBytes = 256;
+/// So each value costs this much, and a payload with more values is not read.
+constexpr std::size_t kValueCost = 256;
 constexpr std::size_t kPayloadValuesMax = 1 << 15;
-
-/// An upper bound, with arrays and objects. It needs no parsing.
-std::size_t values_in(std::string_view payload) {
-  std::size_t values = 1;
-  bool is_in_text = false;
-  for (std::size_t at = 0; at < payload.size(); ++at) {
-    const char c = payload[at];
-    if (c == '"') is_in_text = !is_in_text;
-    if (is_in_text && c == '\\') ++at;
-    if (!is_in_text && (c == ',' || c == '[' || c == '{')) ++values;
-  }
-  return values;
-}
 
 std::string_view field_name(std::string_view path) { return path.empty() ? "value" : path; }
 
@@ -108,19 +95,19 @@ Chart::Chart(Options options)
   for (const std::string_view name : pieces_of(options_.by, ',')) by_.emplace(name);
 }
 
+std::size_t Chart::cost_of(std::string_view topic, std::string_view payload) {
+  const std::size_t values = payload.size() > kPayloadBytes ? 1 : values_in(payload);
+  return 4 * (topic.size() + payload.size()) + kValueCost * std::min(values, kPayloadValuesMax);
+}
+
 void Chart::add(std::uint64_t time_ms, std::string_view topic, std::string_view payload) {
   ++summary_.messages;
-  bytes_ += topic.size() + payload.size();
-  if (payload.size() > kPayloadBytes) return;
-  const std::size_t values = values_in(payload);
-  if (values > kPayloadValuesMax) return;
-  bytes_ += kValueCostBytes * values;
+  if (payload.size() > kPayloadBytes || values_in(payload) > kPayloadValuesMax) return;
   if (summary_.field.empty()) summary_.field = likeliest_reading(payload);
   name_.first = topic;
   name_.second.clear();
   std::optional<double> found;
   visit_payload(payload, [this, &found](std::string_view path, const Value& value) {
-    bytes_ += path.size();
     const std::optional<double> number = reading_of(value);
     Names& names = number ? summary_.numbers : summary_.texts;
     if (path.size() > kNameBytes) {

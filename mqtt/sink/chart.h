@@ -25,10 +25,10 @@ class Chart {
   static constexpr std::size_t kNameBytes = 200;
   /// The most bytes of Options::by.
   static constexpr std::size_t kByBytes = 1024;
-  /// A larger payload counts as one without numbers, because clients wait while it is read.
+  /// A larger payload counts as one without numbers.
   static constexpr std::size_t kPayloadBytes = 256 << 10;
-  /// After this many bytes of messages and of the names of their values, is_spent() holds.
-  static constexpr std::size_t kBudgetBytes = 32 << 20;
+  /// A page of a chart ends when the cost_of() its messages reaches this.
+  static constexpr std::size_t kPageCost = 32 << 20;
 
   struct Options {
     std::string field{};    ///< empty: the likeliest reading of the first message that has numbers
@@ -74,7 +74,8 @@ class Chart {
 
   /// The messages may come in any order.
   void add(std::uint64_t time_ms, std::string_view topic, std::string_view payload);
-  bool is_spent() const { return bytes_ >= kBudgetBytes; }
+  /// A measure of the time that add() takes, and at least four times the bytes. It parses nothing.
+  static std::size_t cost_of(std::string_view topic, std::string_view payload);
   const Summary& summary() const { return summary_; }
 
  private:
@@ -88,7 +89,6 @@ class Chart {
   SeriesName name_;  // of the current message
   std::uint64_t first_ms_ = UINT64_MAX;
   std::uint64_t last_ms_ = 0;
-  std::size_t bytes_ = 0;
   std::unordered_set<std::size_t> counted_;  // hashes of the series' names
 };
 

@@ -468,23 +468,23 @@ Answer LoopQueries::explain(const ExplainPermission& question) {
 }
 
 void LoopQueries::read_chart(const ShowChart& question, std::function<void(Answer)> done) {
-  const auto chart = std::make_shared<sink::Chart>(
-      sink::Chart::Options{question.field, question.by, question.steps});
-  const auto take = [chart](const stream::Cursor& cursor) {
-    if (chart->is_spent()) return false;
-    const mqtt::PublicationView& message = cursor.front();
-    chart->add(message.info.stamp_ms, message.topic, message.payload);
+  const auto found = std::make_shared<ChartMessages>();
+  const auto take = [found, cost = std::size_t{0}](const stream::Cursor& cursor) mutable {
+    if (cost >= sink::Chart::kPageCost) return false;
+    const mqtt::PublicationView& one = cursor.front();
+    cost += sink::Chart::cost_of(one.topic, one.payload);
+    const bool is_read = one.payload.size() <= sink::Chart::kPayloadBytes;
+    found->messages.push_back(
+        {one.info.stamp_ms, std::string(one.topic), std::string(is_read ? one.payload : "")});
     return true;
   };
   broker_.histories().read({question.tenant, question.filter, question.stream, question.since,
                             question.until, question.after, true, SIZE_MAX, take},
-                           [done, chart](const Result<broker::Histories::Page>& page) {
+                           [done, found](const Result<broker::Histories::Page>& page) {
                              if (!page) return done(Refused{page.error().message});
-                             ChartPage found = page_of(*chart);
-                             found.stream = page->stream;
-                             found.more = page->more;
-                             found.next = page->next();
-                             done(std::move(found));
+                             found->page = {
+                                 .stream = page->stream, .more = page->more, .next = page->next()};
+                             done(std::move(*found));
                            });
 }
 

@@ -19,9 +19,12 @@ std::string real_text(double number) {
 
 }  // namespace
 
-ChartPage page_of(const sink::Chart& chart) {
+ChartPage DrawChart::answer() const {
+  sink::Chart chart({question.field, question.by, question.steps});
+  for (const auto& [time_ms, topic, payload] : input.messages) chart.add(time_ms, topic, payload);
   const sink::Chart::Summary& all = chart.summary();
-  ChartPage page{.field = all.field,
+  ChartPage page{.stream = input.page.stream,
+                 .field = all.field,
                  .step_ms = all.step_ms,
                  .series_count = all.series_count,
                  .messages = all.messages,
@@ -38,6 +41,8 @@ ChartPage page_of(const sink::Chart& chart) {
   };
   for (const auto& [name, steps] : all.series) add(name, steps);
   if (!all.others.empty()) add({}, all.others);
+  page.more = input.page.more;
+  page.next = input.page.next;
   return page;
 }
 

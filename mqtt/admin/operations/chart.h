@@ -8,10 +8,6 @@
 #include "mqtt/admin/operations/cluster_status.h"
 #include "mqtt/admin/operations/operation.h"
 
-namespace skald::sink {
-class Chart;
-}
-
 namespace skald::admin {
 
 struct ChartPoint {
@@ -49,9 +45,6 @@ struct ChartPage {
                max_topic, numbers, texts, more_fields, more, next)
 };
 
-/// The caller sets `stream`, `more` and `next`.
-ChartPage page_of(const sink::Chart& chart);
-
 struct ShowChart {
   using Answer = ChartPage;
   static constexpr OperationInfo kInfo{
@@ -63,8 +56,7 @@ struct ShowChart {
           "others "
           "form one without a topic.",
       .role = config::Role::watch,
-      .confinement = Confinement::by_tenant,
-      .handler = {Handler::first_loop}};
+      .confinement = Confinement::by_tenant};
 
   std::string tenant;
   std::string filter;
@@ -79,6 +71,31 @@ struct ShowChart {
   Parameters parameters();
   Status check() const;
   static std::string view(const ChartPage& answer, const ClusterStatus& status);
+};
+
+/// The first loop's answer to ShowChart. It only collects the messages, because its clients would
+/// wait while it parses them.
+struct ChartMessages {
+  struct One {
+    std::uint64_t time_ms = 0;
+    std::string topic;
+    std::string payload;
+    SKALD_RECORD(time_ms, topic, payload)
+  };
+
+  std::vector<One> messages{};
+  ChartPage page{};  ///< has only `stream`, `more` and `next`
+  SKALD_RECORD(messages, page)
+};
+
+/// The work of Executor::charts. Only the node itself asks it.
+struct DrawChart {
+  static constexpr OperationInfo kInfo{.name = "draw_chart"};
+
+  ShowChart question;
+  ChartMessages input;
+
+  ChartPage answer() const;
 };
 
 }  // namespace skald::admin

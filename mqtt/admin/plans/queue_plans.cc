@@ -1,5 +1,7 @@
 // The plans of commands about one queue or stream. A change of its definition is the same
 // setup::Step as in `apply`.
+#include "mqtt/admin/declared_lists.h"
+#include "mqtt/admin/operations/trial.h"
 #include "mqtt/admin/plans/plans.h"
 #include "mqtt/admin/set_up_commands.h"
 #include "mqtt/queue/names.h"
@@ -35,7 +37,23 @@ void plan_step(const setup::Step& step, const Planning& planning) {
   const bool may_lose = step.before && (!setup::loss_of(step, kFull).empty() ||
                                         config::text_in(*step.before, "filter") !=
                                             config::text_in(*step.after, "filter"));
-  may_lose ? planning.try_step(step, {{effect_of(step)}}) : planning.has(effect_of(step));
+  if (!may_lose) return planning.has(effect_of(step));
+  // Tenants ask for this, so it must not wait for the thread of `apply`, nor make that wait.
+  const auto judge = [step, planning](const auto& list) {
+    Differences plan{{effect_of(step)}};
+    const Result<setup::Held> held = held_by(step.id, list);
+    // A confirmed command does not depend on its trial.
+    if (!held)
+      return planning.command.consent.yes ? planning.done(plan) : planning.done(held.error());
+    plan.differences.back().loss = setup::loss_of(step, *held);
+    plan.needs_yes = !plan.differences.back().loss.empty();
+    TryOnTraffic tried;
+    tried.add(step.id, step.before, step.after);
+    planning.trying(std::move(tried)).done(std::move(plan));
+  };
+  step.id.kind == setup::Kind::queue
+      ? planning.look_up(ListQueues{step.id.tenant, step.id.name, {}, {}, 1}, judge)
+      : planning.look_up(ListStreams{step.id.tenant, step.id.name, {}, {}, 1}, judge);
 }
 
 Error lacking(const char* kind, const std::string& name) {

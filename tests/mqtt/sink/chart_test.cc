@@ -90,12 +90,8 @@ BOOST_AUTO_TEST_CASE(the_values_of_a_payload_and_of_a_page_are_bounded) {
   BOOST_TEST(summary_of({array("1", 32'000), array("1", 33'000)}).total.count == 1U);
   const std::string with_text = R"([1,"\")" + std::string(40'000, ',') + R"("])";
   BOOST_TEST(summary_of({with_text}).total.count == 1U);
-  for (const char* element : {"1", "null", "[]"}) {
-    Chart chart({});
-    for (const std::string payload = array(element, 10'000); !chart.is_spent();)
-      chart.add(1, "t", payload);
-    BOOST_TEST(chart.summary().messages <= 14U, element);
-  }
+  for (const char* element : {"1", "null", "[]"})
+    BOOST_TEST(14 * Chart::cost_of("t", array(element, 10'000)) >= Chart::kPageCost, element);
 }
 
 BOOST_AUTO_TEST_CASE(by_is_a_list_or_one_name_with_a_comma) {

@@ -4,6 +4,7 @@
 #include "mqtt/admin/cluster_commands.h"
 #include "mqtt/admin/loop/loop_queries.h"
 #include "mqtt/admin/operations/admin_codec.h"
+#include "mqtt/admin/operations/chart.h"
 #include "mqtt/admin/operations/descriptor.h"
 #include "mqtt/admin/set_up_commands.h"
 #include "mqtt/admin/store/store_commands.h"
@@ -227,7 +228,10 @@ void MqttNode::Admin::run(admin::Executor by, const admin::OperatorCommand& want
       });
     case admin::Executor::hasher:
       return reply(admin::hash_of_password(command, view_));
+    case admin::Executor::charts:
+      return reply(command.get<admin::DrawChart>().answer());
     case admin::Executor::set_up:
+    case admin::Executor::set_up_reader:
       return node_.cluster_.threads.push_back(
           [&view = view_, command, reply, thread = SetUpThread(node_)]() mutable {
             const admin::Answer answer = admin::run_set_up(command, view, thread);
