@@ -151,13 +151,13 @@ bool assign(const Key& key, const Field& field, const SettingValue& value) {
 /// Applies settings in order of increasing precedence, and collects errors.
 class Loader {
  public:
-  void file(const ConfigFile& file) {
-    if (file.text.size() > kMaxConfigFileBytes) {
+  void file(const ConfigFile& file, bool is_set_up = false) {
+    if (!is_set_up && file.text.size() > kMaxConfigFileBytes) {
       errors_.push_back(file.name + ": larger than " + std::to_string(kMaxConfigFileBytes) +
                         " bytes");
       return;
     }
-    Settings settings = read_toml(file.name, file.text);
+    Settings settings = read_toml(file.name, file.text, is_set_up);
     errors_.insert(errors_.end(), settings.errors.begin(), settings.errors.end());
     if (settings.listeners > 0) loaded_.options.listeners.assign(settings.listeners, Listener{});
     for (const auto& [section, places] : settings.places) sections_.emplace(section);
@@ -598,7 +598,7 @@ Result<Loaded> load(const LoadRequest& request) {
 
 Result<DefinitionsFile> load_definitions(const ConfigFile& file) {
   Loader loader;
-  loader.file(file);
+  loader.file(file, true);
   return loader.definitions();
 }
 

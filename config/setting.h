@@ -46,7 +46,8 @@ struct Settings {
 };
 
 /// Parses a TOML file. Syntax errors and values that cannot be a setting are reported in the
-/// result's `errors`. Defined in config/toml_file.cc.
-Settings read_toml(const std::string& file_name, const std::string& text);
+/// result's `errors`. A text for `apply` may have any number of queues, streams and roles. Defined
+/// in config/toml_file.cc.
+Settings read_toml(const std::string& file_name, const std::string& text, bool is_set_up = false);
 
 }  // namespace skald::config

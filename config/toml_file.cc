@@ -64,7 +64,7 @@ SettingValue value_of(const toml::node& node) {
 
 class Collector {
  public:
-  explicit Collector(const std::string& file) : file_(file) {}
+  Collector(const std::string& file, bool is_set_up) : file_(file), is_set_up_(is_set_up) {}
 
   void root(const toml::table& root) {
     for (const auto& [name, node] : root) {
@@ -74,13 +74,15 @@ class Collector {
       } else if (section == kBridgeSection) {
         settings_.places[kBridgeSection] = repeated(section, node, "other broker", kMaxBridges);
       } else if (section == kQueueSection) {
-        settings_.places[kQueueSection] = repeated(section, node, "queue", kMaxQueueTables);
+        settings_.places[kQueueSection] =
+            repeated(section, node, "queue", in_file(kMaxQueueTables));
       } else if (section == kStreamSection) {
-        settings_.places[kStreamSection] = repeated(section, node, "stream", kMaxQueueTables);
+        settings_.places[kStreamSection] =
+            repeated(section, node, "stream", in_file(kMaxQueueTables));
       } else if (section == kSinkSection) {
         settings_.places[kSinkSection] = repeated(section, node, "target", kMaxSinks);
       } else if (section == kRoleSection) {
-        settings_.places[kRoleSection] = repeated(section, node, "role", kMaxUsers);
+        settings_.places[kRoleSection] = repeated(section, node, "role", in_file(kMaxUsers));
       } else if (section == kSecretSection) {
         settings_.places[kSecretSection] = repeated(section, node, "secret", kMaxSecrets);
       } else if (section == "rule") {
@@ -113,6 +115,9 @@ class Collector {
   }
 
  private:
+  /// Commands can add more of these, and `apply` must take them all.
+  std::size_t in_file(std::size_t most) const { return is_set_up_ ? SIZE_MAX : most; }
+
   void listeners(const toml::node& node) {
     const toml::array* array = node.as_array();
     if (array == nullptr || !node.is_array_of_tables()) {
@@ -237,12 +242,13 @@ class Collector {
   }
 
   const std::string& file_;
+  const bool is_set_up_;
   Settings settings_;
 };
 
 }  // namespace
 
-Settings read_toml(const std::string& file_name, const std::string& bytes) {
+Settings read_toml(const std::string& file_name, const std::string& bytes, bool is_set_up) {
   // Editors on Windows may begin a UTF-8 file with a byte order mark.
   constexpr std::string_view kMark = "\xef\xbb\xbf";
   const std::string text = bytes.substr(bytes.starts_with(kMark) ? kMark.size() : 0);
@@ -258,7 +264,7 @@ Settings read_toml(const std::string& file_name, const std::string& bytes) {
   for (;;) {
     const toml::parse_result parsed = toml::parse(readable);
     if (parsed) {
-      Collector collector(file_name);
+      Collector collector(file_name, is_set_up);
       collector.root(parsed.table());
       Settings settings = collector.take();
       settings.errors.insert(settings.errors.begin(), errors.begin(), errors.end());
@@ -267,8 +273,11 @@ Settings read_toml(const std::string& file_name, const std::string& bytes) {
     const std::uint32_t line = parsed.error().source().begin.line;
     errors.push_back(file_name + ":" + std::to_string(line) + ": " +
                      about_syntax(text, line, parsed.error().description()));
-    // Blank the line and parse again, so that all mistakes are reported at once.
-    if (errors.size() == kMaxReportedErrors || !blank_line(readable, line)) break;
+    // Blank the line and parse again, so that all mistakes are reported at once. For a large
+    // text that would take too long.
+    if (errors.size() == kMaxReportedErrors || text.size() > kMaxConfigFileBytes ||
+        !blank_line(readable, line))
+      break;
   }
   failed.errors = std::move(errors);
   return failed;

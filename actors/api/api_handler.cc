@@ -58,18 +58,11 @@ Response wrong_method(std::string_view allowed) {
   return response;
 }
 
-/// Parses the request into a question, or returns why it is invalid.
-Result<admin::Question> read(const admin::Descriptor& operation, const Request& request) {
-  Arguments arguments;
-  if (const Status query = add_query(request.query, arguments); !query) return query.error();
-  if (request.content_type.starts_with(kBytes)) {
-    arguments.insert_or_assign("payload", request.body);
-  } else if (request.content_type == kCtlType) {
-    if (const Status body = add_query(request.body, arguments); !body) return body.error();
-  } else if (!request.body.empty()) {
-    if (const Status body = add_json(request.body, arguments); !body) return body.error();
-  }
-  Result<admin::Question> question = question_of(operation, arguments);
+/// Makes the question, or returns why it is invalid.
+Result<admin::Question> read(const admin::Descriptor& operation,
+                             const Result<Arguments>& arguments) {
+  if (!arguments) return arguments.error();
+  Result<admin::Question> question = question_of(operation, *arguments);
   if (question &&
       // The admin actor normally validates requests. Stream requests bypass it, so validate them
       // here.
@@ -171,8 +164,9 @@ Response response_of(admin::Answer answer) {
     if (page->more) response.headers = "Skald-Next: " + page->next + "\r\n";
     return response;
   }
+  const bool is_whole = has_set_up(answer);
   std::string text = admin::json_of(std::move(answer));
-  if (text.size() > kAnswerMax) {
+  if (!is_whole && text.size() > kAnswerMax) {
     return error_response(409, "too_large",
                           "the answer is too large; ask for fewer rows by `limit`");
   }
@@ -187,9 +181,9 @@ Response ctl_response(std::string bytes) {
 
 /// The encoding takes more room than JSON. A page of a backup has at least one whole record.
 Response ctl_response_of(admin::Answer answer) {
-  const bool is_backup = answer.is<admin::RangeCopy>();
+  const bool is_whole = answer.is<admin::RangeCopy>() || has_set_up(answer);
   std::string bytes = admin::encode(std::move(answer));
-  if (is_backup || bytes.size() <= 4 * kAnswerMax) return ctl_response(std::move(bytes));
+  if (is_whole || bytes.size() <= 4 * kAnswerMax) return ctl_response(std::move(bytes));
   return error_response(409, "too_large", "the answer is too large; ask for fewer rows by --limit");
 }
 
@@ -305,12 +299,13 @@ ApiHandler::Reply ApiHandler::identify(const Request& request) const {
   return is_outdated(*token) ? now(outdated_response()) : reply;
 }
 
-ApiHandler::Reply ApiHandler::take(const Request& request) const {
+ApiHandler::Reply ApiHandler::take(const Request& request, const Result<Arguments>* parsed) const {
   Reply known = identify(request);
-  return known.token ? take_with(std::move(*known.token), request) : known;
+  return known.token ? take_with(std::move(*known.token), request, parsed) : known;
 }
 
-ApiHandler::Reply ApiHandler::take_with(config::ApiToken token, const Request& request) const {
+ApiHandler::Reply ApiHandler::take_with(config::ApiToken token, const Request& request,
+                                        const Result<Arguments>* parsed) const {
   const auto now = [&token](Response response) {
     response.headers += token_headers(token);
     return Reply{std::move(response), {}, nullptr, token};
@@ -346,7 +341,8 @@ ApiHandler::Reply ApiHandler::take_with(config::ApiToken token, const Request& r
   if (request.body.size() > kPlainBodyMax && !has_payloads &&
       operation->handler.way != admin::Handler::set_up)
     return now(error_response(413, "too_large", "this operation takes a body of at most 128 KiB"));
-  Result<admin::Question> question = read(*operation, request);
+  Result<admin::Question> question =
+      parsed ? read(*operation, *parsed) : read(*operation, arguments_of(request));
   if (!question) return now(error_response(400, "bad_request", question.error().message));
   if (is_confined && !operation->confine(*question, token.tenant)) return now(beyond_tenant(token));
   if (is_confined && changes_sink_or_bridge(*operation, *question))
@@ -382,6 +378,32 @@ ApiHandler::Reply ApiHandler::identify_for_metrics(const Request& request) const
 
 Response outdated_response() {
   return unauthorized("the token is older than its tenant, or lacks the claim iat");
+}
+
+Result<Arguments> arguments_of(const Request& request) {
+  Arguments arguments;
+  if (const Status query = add_query(request.query, arguments); !query) return query.error();
+  if (request.content_type.starts_with(kBytes)) {
+    arguments.insert_or_assign("payload", request.body);
+  } else if (request.content_type == kCtlType) {
+    if (const Status body = add_query(request.body, arguments); !body) return body.error();
+  } else if (!request.body.empty()) {
+    if (const Status body = add_json(request.body, arguments); !body) return body.error();
+  }
+  return arguments;
+}
+
+bool may_send_set_up(const config::ApiToken& token, const Request& head) {
+  const std::string_view name = std::string_view(head.path).substr(kRoot.size());
+  return std::ranges::any_of(std::array{admin::DiffSetUp::kInfo, admin::ApplySetUp::kInfo},
+                             [&](const admin::OperationInfo& one) {
+                               return name == one.name && token.tenant.empty() &&
+                                      config::includes(token.role, *one.role);
+                             });
+}
+
+bool has_set_up(const admin::Answer& answer) {
+  return answer.is<admin::Exported>() || answer.is<admin::Differences>();
 }
 
 Response response_to(admin::Answer answer, const config::ApiToken& token, bool is_ctl) {

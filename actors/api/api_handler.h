@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "actors/api/arguments.h"
 #include "actors/http/exchange.h"
 #include "config/api_token.h"
 #include "mqtt/admin/operations/descriptor.h"
@@ -62,8 +63,9 @@ class ApiHandler {
   /// Checks only the token: the reply has either that, or a response. Requires: the path begins
   /// with kRoot.
   Reply identify(const Request& request) const;
-  /// Authorizes and parses an API request. Requires: the path begins with kRoot.
-  Reply take(const Request& request) const;
+  /// Authorizes and parses an API request. Requires: the path begins with kRoot. If `parsed`
+  /// is set, it stands for the query and the body.
+  Reply take(const Request& request, const Result<Arguments>* parsed = nullptr) const;
   /// True if a token with this hash may see the payloads of `tenant`, or of all tenants if that is
   /// empty. Used to recheck open streams after the tokens have changed.
   bool may_watch(std::string_view hash, std::string_view tenant) const;
@@ -78,7 +80,8 @@ class ApiHandler {
   Reply token_of(const Request& request) const;
   const config::ApiToken* find(std::string_view hash) const;
   bool is_in_doubt(const config::ApiToken& token) const;
-  Reply take_with(config::ApiToken token, const Request& request) const;
+  Reply take_with(config::ApiToken token, const Request& request,
+                  const Result<Arguments>* parsed) const;
 
   std::function<bool(const std::string&)> is_active_;
   std::vector<config::ApiToken> tokens_;
@@ -95,6 +98,12 @@ class ApiHandler {
 
 /// The refusal of a token for which ApiHandler::is_outdated() holds.
 Response outdated_response();
+/// Parses the query and the body. Any thread may call it.
+Result<Arguments> arguments_of(const Request& request);
+/// True if this is a `diff` or `apply` that the token may ask. Only those take a body of many MiB.
+bool may_send_set_up(const config::ApiToken& token, const Request& head);
+/// True for an export or a plan. They have no pages, so they are sent whatever their size.
+bool has_set_up(const admin::Answer& answer);
 /// Builds the response for this token. It has payloads only if the token's role includes `watch`.
 Response response_to(admin::Answer answer, const config::ApiToken& token, bool is_ctl = false);
 /// The HTTP headers, including line breaks, that tell the operators' page the role and tenant of

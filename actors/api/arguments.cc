@@ -10,6 +10,7 @@
 #include "config/base/units.h"
 #include "config/keys.h"
 #include "mqtt/admin/operations/message.h"
+#include "mqtt/sink/readings.h"
 
 namespace skald::api {
 
@@ -17,6 +18,8 @@ namespace {
 
 constexpr int kHex = 16;
 constexpr int kDecimal = 10;
+/// Each argument and each JSON value takes many times its bytes in memory.
+constexpr std::size_t kArgumentsMax = 1000, kValuesMax = 1 << 19;
 
 template <class Number>
 bool read_number(std::string_view text, Number& value, int base) {
@@ -138,12 +141,15 @@ Status add_query(std::string_view query, Arguments& to) {
     if (!name) return name.error();
     Result<std::string> value = decoded(pair.substr(std::min(equals + 1, pair.size())));
     if (!value) return value.error();
+    if (to.size() > kArgumentsMax) return Error{"the query has too many parameters"};
     if (!name->empty()) to.insert_or_assign(*name, std::move(*value));
   }
   return {};
 }
 
 Status add_json(std::string_view body, Arguments& to) {
+  if (body.size() > kValuesMax && sink::values_in(body) > kValuesMax)
+    return Error{"the body has more than 524288 values"};
   const std::shared_ptr<json_t> object = parse(body);
   if (!json_is_object(object.get())) return Error{"the body must be a JSON object"};
   const char* name = nullptr;

@@ -27,7 +27,9 @@ namespace beast = boost::beast::http;
 
 namespace {
 
-Response plain(int status, const char* words) {
+constexpr const char* kTooManyLarge = "too many large requests are under way; try again\n";
+
+Response plain(int status, const std::string& words) {
   return {.status = status, .text = std::make_shared<const std::string>(words)};
 }
 
@@ -74,7 +76,9 @@ struct Server::Connection {
   std::optional<beast::request_parser<beast::string_body>> parser;
   bool keeps_alive = false;  // the current request is trusted, and has not asked to close
   bool is_head = false;
-  std::function<void()> sent;          // see answer()
+  std::size_t body_max = 0;
+  std::string holder;          // see admit_longer(); empty unless the body is longer than kBodyMax
+  std::function<void()> sent;  // see answer()
   std::function<void()> stream_ended;  // called when the stream ends; unset if not a stream
 
   ~Connection() {
@@ -94,8 +98,9 @@ struct Server::Connection {
     keeps_alive = is_head = false;
     parser.emplace();
     parser->header_limit(kHeadMax);
-    parser->body_limit(kBodyMax);
-    parser->eager(true);
+    parser->body_limit(UINT64_MAX);  // until take_head(), before which it reads no body
+    body_max = kBodyMax;
+    holder.clear();
     evtimer_add(deadline, &kTimeout);
   }
   /// The request without its body. Requires: the parser has read the head.
@@ -244,13 +249,20 @@ void Server::read(Connection& connection) {
   if (size == 0 || connection.stage > Stage::body) return;
   if (connection.stage == Stage::idle) connection.begin_request();
   boost::system::error_code error;
-  const std::size_t used =
-      connection.parser->put(boost::asio::const_buffer(evbuffer_pullup(input, -1), size), error);
-  evbuffer_drain(input, used);
+  const auto parse = [&] {
+    const boost::asio::const_buffer bytes(evbuffer_pullup(input, -1), evbuffer_get_length(input));
+    evbuffer_drain(input, connection.parser->put(bytes, error));
+  };
+  parse();
+  if (!error && !connection.parser->eager() && connection.parser->is_header_done()) {
+    take_head(connection);
+    if (connection.stage > Stage::body) return;
+    if (!connection.parser->is_done() && evbuffer_get_length(input) > 0) parse();
+  }
   if (!admits_body(connection)) {
     ++counters_.refused;
     connection.keeps_alive = false;
-    return send(connection, plain(429, "too many large requests are under way; try again\n"));
+    return send(connection, plain(429, kTooManyLarge));
   }
   if (error == beast::error::need_more || (!error && !connection.parser->is_done())) {
     if (connection.stage == Stage::head && connection.parser->is_header_done())
@@ -261,6 +273,37 @@ void Server::read(Connection& connection) {
   ++counters_.refused;
   connection.keeps_alive = false;
   send(connection, refusal(error));
+}
+
+/// Lets the parser go on to the body, or refuses the length that the head declares.
+void Server::take_head(Connection& connection) {
+  const std::uint64_t length = connection.parser->content_length().value_or(0);
+  connection.parser->eager(true);
+  connection.parser->body_limit(std::max<std::uint64_t>(length, kBodyMax));
+  if (length <= kBodyMax) return;
+  await_body(connection);
+  if (connection.stage != Connection::Stage::body) return;
+  const auto is_of_holder = [&connection](const auto& one) {
+    return one.second->holder == connection.holder;
+  };
+  if (length <= connection.body_max && std::ranges::count_if(connections_, is_of_holder) == 1) {
+    evtimer_add(connection.deadline, &kIdleTimeout);
+    return;
+  }
+  ++counters_.refused;
+  connection.keeps_alive = false;
+  connection.holder.clear();
+  send(connection, length <= connection.body_max
+                       ? plain(429, kTooManyLarge)
+                       : plain(413, "the body of this request must have at most " +
+                                        std::to_string(connection.body_max) + " bytes\n"));
+}
+
+void Server::admit_longer(std::uint64_t number, std::size_t bytes, const std::string& holder) {
+  Connection& connection = *connections_.at(number);
+  if (connection.parser->content_length().value_or(0) <= kBodyMax) return;
+  connection.body_max = bytes;
+  connection.holder = holder;
 }
 
 bool Server::admits_body(const Connection& connection) {
@@ -282,7 +325,8 @@ void Server::await_body(Connection& connection) {
     return send(connection, *refusal);
   }
   // Without this reply, curl waits a second before it sends a large body.
-  if (connection.parser->get()[beast::field::expect] != "")
+  if (connection.parser->get()[beast::field::expect] != "" &&
+      connection.parser->content_length().value_or(0) <= connection.body_max)
     evbuffer_add_printf(bufferevent_get_output(connection.events), "HTTP/1.1 100 Continue\r\n\r\n");
 }
 
@@ -385,6 +429,7 @@ void Server::written(Connection& connection) {
   if (connection.stream_ended) evtimer_add(connection.deadline, &kStreamTimeout);
   if (connection.stage != Connection::Stage::answered) return;
   if (connection.keeps_alive) large_.erase(connection.number);
+  connection.holder.clear();
   connection.stage = connection.keeps_alive ? Connection::Stage::idle : Connection::Stage::closing;
   bufferevent_enable(connection.events, EV_READ);
   if (connection.sent) std::exchange(connection.sent, nullptr)();

@@ -12,7 +12,8 @@
 //
 // Limits:
 // * kHeadMax bytes of headers and kBodyMax bytes of body for each request. Only kLargeMax requests
-//   at a time may have more than kSmallBody; further ones get 429.
+//   at a time may have more than kSmallBody; further ones get 429. The owner can admit a longer
+//   body by admit_longer().
 // * `connections_max` connections. A further one evicts the oldest untrusted connection of the
 //   address that has the most, so a flood does not lock operators out. One place in kUntrustedPart
 //   is never given to a trusted connection, so probes always find room.
@@ -88,6 +89,9 @@ class Server {
   /// nothing if `tenant`, to which the token is confined, has no place left
   /// (auth::has_place_for()).
   void trust(std::uint64_t number, const std::string& tenant);
+  /// While it screens the request: lets its body have up to `bytes`, if it declares its length.
+  /// Each `holder` can have one such request at a time; further ones get 429.
+  void admit_longer(std::uint64_t number, std::size_t bytes, const std::string& holder);
   const Counters& counters() const { return counters_; }
   std::size_t connections() const { return connections_.size(); }
 
@@ -103,6 +107,7 @@ class Server {
   void make_room();
   void read(Connection& connection);
   bool admits_body(const Connection& connection);
+  void take_head(Connection& connection);
   void await_body(Connection& connection);
   void requested(Connection& connection);
   std::optional<Response> refusal_in_clear(const Connection& connection);

@@ -123,6 +123,9 @@ Handlers Monitor::make_handlers() {
             if (statistics_.take(std::move(report))) complete();
           },
           [this](ApiAnswered& one) { answered(one); },
+          [this](const Coded& coded) {
+            if (http_) coded.go_on();
+          },
           [this](const NewRules& rules) { set_tokens(rules); },
           [this](const KeysFetched& fetched) { take_keys(fetched); },
           [this](Stop) {

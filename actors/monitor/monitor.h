@@ -28,6 +28,7 @@
 #include "actors/monitor/live_messages.h"
 #include "actors/monitor/sys_topics.h"
 #include "actors/net/listening_socket.h"
+#include "actors/process/background.h"
 #include "actors/process/event_log.h"
 #include "actors/state/node_view.h"
 #include "mqtt/admin/node_readings.h"
@@ -65,8 +66,14 @@ class Monitor final : public Pinned {
     std::uint64_t stamp_ms = 0;
   };
 
+  /// From the thread of in_background() to the monitor.
+  struct Coded {
+    std::function<void()> go_on;
+  };
+
   struct OpenQuestion {
     config::ApiToken token;
+    std::string line;  // of `turns`
     api::Turns* turns = nullptr;
     ApiAsked asked;  // moved out when its turn comes
     std::uint64_t since_us = 0;
@@ -91,7 +98,10 @@ class Monitor final : public Pinned {
   admin::Statistics::Process measure_process() const;
   std::optional<http::Response> answer(std::uint64_t number, const http::Request& request);
   std::optional<http::Response> screen(std::uint64_t number, const http::Request& head);
-  std::optional<http::Response> ask(std::uint64_t number, const http::Request& request);
+  std::optional<http::Response> ask(std::uint64_t number, const http::Request& request,
+                                    const Result<api::Arguments>* parsed = nullptr);
+  void ask_large(std::uint64_t number, http::Request request);
+  void in_background(std::function<std::function<void()>()> work);
   api::Turns& turns_of(const admin::Question& question);
   std::size_t waiting_questions() const;
   void begin_turns(api::Turns& turns);
@@ -136,6 +146,8 @@ class Monitor final : public Pinned {
   const std::shared_ptr<Sys> sys_ = std::make_shared<Sys>();
   std::set<std::string, std::less<>> sys_readers_;  // tenants
   std::uint64_t sys_told_us_ = 0;  // when $SYS values were last published; 0: never
+  // Its queue is bounded, because each task has a place of the server or of `question_turns_`.
+  std::optional<Background> coder_;
 };
 
 }  // namespace skald::actors

@@ -11,6 +11,7 @@
 #include "actors/process/clock.h"
 #include "actors/process/log.h"
 #include "actors/process/logging.h"
+#include "config/toml_scan.h"
 #include "mqtt/admin/audit_log.h"
 #include "mqtt/admin/known_tenants.h"
 #include "mqtt/admin/operations/receipts.h"
@@ -38,6 +39,10 @@ std::optional<http::Response> Monitor::screen(std::uint64_t number, const http::
   follow_stored_tokens();
   const api::ApiHandler::Reply reply = api_handler_.identify(head);
   if (reply.token) http_->trust(number, reply.token->tenant);
+  // Escapes can triple a text. Each role has its own place, so that no reader keeps `apply` out.
+  if (reply.token && api::may_send_set_up(*reply.token, head))
+    http_->admit_longer(number, 3 * config::kMaxSetUpBytes + http::Server::kSmallBody,
+                        std::string(config::name_of(reply.token->role)));
   note_refusal(head, reply.response, reply.token);
   return reply.response;
 }
@@ -59,6 +64,10 @@ void Monitor::note_refusal(const http::Request& request,
 }
 
 std::optional<http::Response> Monitor::answer(std::uint64_t number, const http::Request& request) {
+  if (request.body.size() > http::Server::kBodyMax) {
+    ask_large(number, request);
+    return std::nullopt;
+  }
   if (request.path.starts_with(api::kRoot)) return ask(number, request);
   if (auto refusal = refusal_of_method(request)) return refusal;
   if (auto file = api::page_response(request.path)) return file;
@@ -72,11 +81,31 @@ std::optional<http::Response> Monitor::answer(std::uint64_t number, const http::
   return metrics_or_health(request.path);
 }
 
+/// Runs `work` on another thread, and then here what it returns. A set-up can take a second to
+/// decode or encode, and this loop also answers the gossip of other nodes.
+void Monitor::in_background(std::function<std::function<void()>()> work) {
+  if (!coder_) coder_.emplace().start();
+  coder_->submit([self = address(), work = std::move(work)] {
+    send_to(caf::actor_cast<caf::actor>(self), Coded{work()});
+  });
+}
+
+void Monitor::ask_large(std::uint64_t number, http::Request request) {
+  in_background([this, number, request = std::move(request)]() mutable {
+    Result<api::Arguments> parsed = api::arguments_of(request);
+    std::string().swap(request.body);
+    return [this, number, request, parsed = std::move(parsed)] {
+      if (const auto response = ask(number, request, &parsed)) http_->answer(number, *response);
+    };
+  });
+}
+
 /// Handles an API request. Returns the response if it is known at once, or nullopt if a stream has
 /// begun or the question was passed to the admin actor.
-std::optional<http::Response> Monitor::ask(std::uint64_t number, const http::Request& request) {
+std::optional<http::Response> Monitor::ask(std::uint64_t number, const http::Request& request,
+                                           const Result<api::Arguments>* parsed) {
   follow_stored_tokens();
-  api::ApiHandler::Reply reply = api_handler_.take(request);
+  api::ApiHandler::Reply reply = api_handler_.take(request, parsed);
   if (reply.token) token_uses_.used(*reply.token, Clock::wall_ms());
   if (reply.token) http_->trust(number, reply.token->tenant);
   note_refusal(request, reply.response, reply.token);
@@ -91,12 +120,14 @@ std::optional<http::Response> Monitor::ask(std::uint64_t number, const http::Req
   }
   api::Turns& turns = turns_of(*reply.question);
   const std::uint64_t now_us = Clock::monotonic_us();
-  questions_[number] = {*reply.token,
-                        &turns,
-                        {number, std::move(*reply.question), by, tenant},
-                        now_us,
-                        request.content_type == api::kCtlType};
-  turns.add(number, tenant, now_us);
+  // Tokens that only look share their places like a tenant, so that they cannot take all of them.
+  const bool only_looks =
+      reply.token->role == config::Role::read || reply.token->role == config::Role::watch;
+  const std::string line = tenant.empty() && only_looks ? "(readers)" : tenant;
+  questions_[number] = {*reply.token, line,
+                        &turns,       {number, std::move(*reply.question), by, tenant},
+                        now_us,       request.content_type == api::kCtlType};
+  turns.add(number, line, now_us);
   begin_turns(turns);
   return std::nullopt;
 }
@@ -128,15 +159,22 @@ void Monitor::answered(ApiAnswered& answered) {
   const auto found = questions_.extract(answered.number);
   if (found.empty() || !http_) return;
   const OpenQuestion& question = found.mapped();
-  follow_stored_tokens();
-  http_->answer(answered.number,
-                api_handler_.is_outdated(question.token)
-                    ? api::outdated_response()
-                    : api::response_to(std::move(answered.answer), question.token, question.is_ctl),
-                [this, turns = question.turns, tenant = question.token.tenant] {
-                  turns->finish(tenant);
-                  if (http_) begin_turns(*turns);
-                });
+  const auto respond = [this, number = answered.number, question](const http::Response& response) {
+    follow_stored_tokens();
+    http_->answer(number,
+                  api_handler_.is_outdated(question.token) ? api::outdated_response() : response,
+                  [this, turns = question.turns, line = question.line] {
+                    turns->finish(line);
+                    if (http_) begin_turns(*turns);
+                  });
+  };
+  admin::Answer& answer = answered.answer;
+  if (!api::has_set_up(answer) || admin::bytes_in(answer.record()) <= http::Server::kBodyMax)
+    return respond(api::response_to(std::move(answer), question.token, question.is_ctl));
+  in_background([respond, question, answer = std::move(answer)]() mutable {
+    return std::bind_front(respond,
+                           api::response_to(std::move(answer), question.token, question.is_ctl));
+  });
 }
 
 void Monitor::drop_overdue_questions() {
@@ -154,7 +192,7 @@ void Monitor::drop_overdue_questions() {
   std::erase_if(questions_, [now_us](const auto& one) {
     const OpenQuestion& question = one.second;
     if (now_us - question.since_us <= kQuestionUs) return false;
-    question.turns->finish(question.token.tenant);
+    question.turns->finish(question.line);
     return true;
   });
   for (api::Turns* turns : all) begin_turns(*turns);

@@ -21,6 +21,7 @@
 #include <string>
 
 #include "config/base/result.h"
+#include "config/toml_scan.h"
 
 namespace skald::admin {
 
@@ -39,7 +40,7 @@ struct SocketCounters {
 class Socket {
  public:
   static constexpr std::size_t kConnectionsMax = 16;
-  static constexpr std::size_t kQuestionMax = 2 << 20;
+  static constexpr std::size_t kQuestionMax = config::kMaxSetUpBytes + (1 << 20);
   static constexpr timeval kTimeout{60, 0};
 
   /// Called with each question. The owner replies by calling answer(), now or later.

@@ -7,12 +7,14 @@
 
 #include "config/file.h"
 #include "config/keys.h"
+#include "config/toml_scan.h"
 
 namespace skald::tools {
 namespace {
 
 Status read_set_up(admin::DiffSetUp& command) {
-  const auto file = config::read_config_file(command.file == "-" ? "/dev/stdin" : command.file);
+  const auto file = config::read_config_file(command.file == "-" ? "/dev/stdin" : command.file,
+                                             config::kMaxSetUpBytes);
   if (!file) return file.error();
   command.toml = file->text;
   return {};

@@ -5,6 +5,7 @@
 #include "config/keys.h"
 #include "config/limits.h"
 #include "config/sinks.h"
+#include "config/toml_scan.h"
 
 namespace skald::admin {
 namespace {
@@ -48,7 +49,7 @@ KeyList ListKeys::answer() const {
 
 Parameters DiffSetUp::parameters() {
   return {{.name = "toml",
-           .value = as_data(&toml),
+           .value = text_up_to(&toml, config::kMaxSetUpBytes),
            .help = "the tables, as in a node's file",
            .required = true,
            .is_secret = true},
