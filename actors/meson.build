@@ -22,6 +22,7 @@ shell_units = {
     'client/client_stream.cc', 'client/lookup.cc', 'http/client.cc', 'loop/actor_stats.cc',
     'loop/envelope.cc', 'loop/light_actor.cc', 'loop/loop.cc', 'loop/remote_jobs.cc',
     'loop/ticker.cc', 'process/allocator.cc', 'process/background.cc', 'process/clock.cc',
+    'process/descriptors.cc',
     'process/event_log.cc', 'process/log_file.cc', 'process/log_value.cc', 'process/logging.cc')],
   'broker_shells': [[], files(
     'broker/acceptor.cc', 'broker/connection_actor.cc', 'broker/connection_log.cc',

@@ -24,7 +24,7 @@ StatList node_stats(NodeState& node, const admin::NodeSummary& summary) {
       {"skald_level_supported", "highest level that the release of this node supports",
        kRelease.level},
       {"skald_connections_limit", "most client connections that the limit of open files allows",
-       node.connections_max},
+       node.connections_max.load()},
       {"skald_connections_accepted_total", "sockets accepted", summary.connections_total},
       {"skald_connections_refused_total",
        "connections refused at the connection limit, or because they did not come from a trusted "

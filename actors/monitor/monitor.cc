@@ -100,7 +100,7 @@ Handlers Monitor::make_handlers() {
   });
   if (socket_) {
     http_ = std::make_unique<http::Server>(
-        loop().base(), *socket_, node_.http_connections_max,
+        loop().base(), *socket_, node_.descriptors.http_connections,
         [this](std::uint64_t number, const http::Request& head) { return screen(number, head); },
         [this](std::uint64_t number, const http::Request& request) {
           enter();

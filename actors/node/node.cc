@@ -100,9 +100,8 @@ class Node {
     state_.retained_writes = std::vector<SharedRetainedWrites>(capacity_.loops);
     state_.queue_memory_bytes = capacity_.queue_bytes_max;
     state_.hash_threads = capacity_.hashers;
-    state_.connections_max = capacity_.connections_max;
-    state_.http_connections_max = capacity_.http_connections_max;
-    state_.usage.set_connections_max(capacity_.connections_max);
+    state_.descriptors = capacity_.descriptors;
+    divide_descriptors(config.options);
   }
 
   Status start() {
@@ -270,7 +269,13 @@ class Node {
     return outcome;
   }
 
+  void divide_descriptors(const config::Options& in_force) {
+    state_.connections_max = state_.descriptors.clients(capacity_.loops, state_.options, in_force);
+    state_.usage.set_connections_max(state_.connections_max);
+  }
+
   void run_sinks_and_bridges() {
+    divide_descriptors(rules_.options());
     bridges_.set(rules_.options(), state_.acceptor);
     sinks_.set(rules_.options(), sink_host());
   }
@@ -570,7 +575,8 @@ class Node {
           "Skald listens on {} for {} (node {}, pid {}, {} loops, {} workers, at most {} "
           "connections: {} file descriptors)",
           net::name_of(socket), socket.listener->speaks(), state_.options.node.name, getpid(),
-          loops_.size(), capacity_.workers, state_.connections_max, capacity_.descriptors);
+          loops_.size(), capacity_.workers, state_.connections_max.load(),
+          capacity_.descriptors.limit);
     }
   }
 

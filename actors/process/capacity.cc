@@ -1,7 +1,6 @@
 #include "actors/process/capacity.h"
 
 #include <sched.h>
-#include <sys/resource.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -15,24 +14,6 @@
 namespace skald::actors {
 
 namespace {
-
-/// File descriptors reserved for files, listeners and peers.
-constexpr std::uint64_t kReservedDescriptors = 200;
-/// The reserve includes kHttpLeast connections to the HTTP endpoint. That gets more of them, up to
-/// kHttpMost, from an eighth of the descriptors beyond the usual limit.
-constexpr std::uint64_t kHttpLeast = 32;
-constexpr std::uint64_t kHttpMost = 1024;
-constexpr std::uint64_t kUsualDescriptors = 1024;
-
-/// Raises the soft limit on open file descriptors to the hard limit, and returns the new limit.
-std::uint64_t raise_descriptor_limit() {
-  rlimit limit{};
-  getrlimit(RLIMIT_NOFILE, &limit);
-  limit.rlim_cur = limit.rlim_max;
-  setrlimit(RLIMIT_NOFILE, &limit);
-  getrlimit(RLIMIT_NOFILE, &limit);
-  return limit.rlim_cur;
-}
 
 /// Returns the folders of the process's cgroup and of all its ancestors, because their limits apply
 /// too. Supports cgroup v1 and v2 (cgroups(7)). `controller` selects the hierarchy in v1.
@@ -91,14 +72,7 @@ Capacity capacity_for(const config::Options& options) {
   capacity.workers = node.workers != 0 ? node.workers : std::max<std::size_t>(1, cores / 2);
   const std::size_t hashers = options.auth.hash_threads;
   capacity.hashers = hashers != 0 ? hashers : std::max<std::size_t>(1, cores / 2);
-  capacity.descriptors = raise_descriptor_limit();
-  capacity.connections_max = capacity.descriptors > 2 * kReservedDescriptors
-                                 ? capacity.descriptors - kReservedDescriptors
-                                 : 32;
-  const std::uint64_t spare = std::max(capacity.descriptors, kUsualDescriptors) - kUsualDescriptors;
-  capacity.http_connections_max = std::clamp(spare / 8, kHttpLeast, kHttpMost);
-  if (options.admin.port != 0)
-    capacity.connections_max -= capacity.http_connections_max - kHttpLeast;
+  capacity.descriptors = DescriptorBudget::of_process();
   capacity.queue_bytes_max =
       node.queue_memory_bytes != 0 ? node.queue_memory_bytes : usable_memory() / 4;
   return capacity;

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "actors/process/descriptors.h"
 #include "config/options.h"
 
 namespace skald::actors {
@@ -12,10 +13,8 @@ struct Capacity {
   std::size_t loops = 0;    ///< threads that serve connections
   std::size_t workers = 0;  ///< threads of CAF's scheduler
   std::size_t hashers = 0;  ///< threads that verify passwords
-  std::uint64_t descriptors = 0;
-  std::uint64_t connections_max = 0;
-  std::uint64_t http_connections_max = 0;  ///< on `admin.port`
-  std::uint64_t queue_bytes_max = 0;       ///< limit for the queues of all sessions together
+  DescriptorBudget descriptors;
+  std::uint64_t queue_bytes_max = 0;  ///< limit for the queues of all sessions together
 };
 
 /// Computes the node's capacity. Values that the options leave unset are derived from the CPUs and

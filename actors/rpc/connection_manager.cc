@@ -343,7 +343,7 @@ void ConnectionManager::accept() {
 }
 
 void ConnectionManager::admit(Stream stream) {
-  if (inbound_.size() >= kMaxGuests) return;
+  if (inbound_.size() >= guests_max_) return;
   const std::uint64_t number = ++last_inbound_id_;
   Inbound& inbound_id = inbound_[number];
   inbound_id.since_us = loop().awake_us();

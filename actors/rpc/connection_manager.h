@@ -15,6 +15,7 @@
 #include <string>
 
 #include "actors/process/clock.h"
+#include "actors/process/descriptors.h"
 #include "actors/process/shared_counters.h"
 #include "actors/rpc/call.h"
 #include "actors/rpc/connection.h"
@@ -32,9 +33,6 @@ class ConnectionManager final : public KjPinned,
                                 private Call::Caller,
                                 private kj::TaskSet::ErrorHandler {
  public:
-  /// Limit on incoming connections that are still in their handshake; further ones are closed.
-  static constexpr std::size_t kMaxGuests = 256;
-
   /// `clock` and `counters` must outlive this actor. Until the node serves, the actor may set
   /// `clock` to the time of other nodes. Without `tls`, anybody who reaches the port is trusted as
   /// a node.
@@ -50,6 +48,9 @@ class ConnectionManager final : public KjPinned,
   void on_exit() override;
 
  private:
+  /// Limit on incoming connections that are still in their handshake; further ones are closed.
+  const std::size_t guests_max_ = DescriptorBudget::of_process().guests;
+
   class HandshakeServer;
   friend class HandshakeServer;
 

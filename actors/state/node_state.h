@@ -23,6 +23,7 @@
 #include "actors/net/expiries.h"
 #include "actors/net/listeners.h"
 #include "actors/process/clock.h"
+#include "actors/process/descriptors.h"
 #include "actors/process/published.h"
 #include "actors/process/shared_counters.h"
 #include "actors/state/auth_counters.h"
@@ -123,8 +124,8 @@ struct NodeState {
   LivenessEpoch epoch;
   std::uint64_t seed = 0;
   // Maximum number of client connections, derived from the file descriptor limit.
-  std::uint64_t connections_max = 0;
-  std::uint64_t http_connections_max = 0;
+  DescriptorBudget descriptors;
+  std::atomic<std::uint64_t> connections_max{0};  // changes with the sinks, bridges and services
   std::size_t hash_threads = 1;
   /// The users that were configured at startup. A reload does not change this member, but sends a
   /// new auth::Directory to each loop.
@@ -163,6 +164,8 @@ struct NodeState {
   // The users, bans and other records that operators have stored. Published by the dist store;
   // never null.
   Published<records::Table> records;
+  /// By the token checker: auth::KeySet::digests() of the keys at `auth.token_jwks_url`.
+  Published<std::vector<std::uint64_t>> issuer_keys;
   SharedTenantReadings readings;
   InternedNames tenants;
   SharedReceivers receivers;

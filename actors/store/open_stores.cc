@@ -17,8 +17,10 @@ Result<std::unique_ptr<store::LogStore>> open_log(NodeState& node, store::DataDi
   if (directory == nullptr) {
     return std::unique_ptr<store::LogStore>(std::make_unique<store::MemoryLogStore>());
   }
-  store::DiskLogOptions options{
-      .path = {}, .write_buffer_bytes = buffers.log, .table_bytes = 2 * buffers.table};
+  store::DiskLogOptions options{.path = {},
+                                .write_buffer_bytes = buffers.log,
+                                .table_bytes = 2 * buffers.table,
+                                .open_files_max = node.descriptors.database_files};
   if (!directory->may_have_peers()) {
     options.on_lost_end = [&node](const Error& lost) {
       log_error("{}. This node serves without those; see `skald ctl problems`", lost.message);
@@ -28,12 +30,15 @@ Result<std::unique_ptr<store::LogStore>> open_log(NodeState& node, store::DataDi
   return directory->open_log(options);
 }
 
-Result<std::unique_ptr<store::DataStore>> open_data(store::DataDirectory* directory, StoreKind kind,
+Result<std::unique_ptr<store::DataStore>> open_data(const NodeState& node,
+                                                    store::DataDirectory* directory, StoreKind kind,
                                                     const host::DiskBuffers& buffers) {
   if (directory != nullptr) {
-    return directory->open_store(
-        store_name(kind),
-        {.path = {}, .write_buffer_bytes = buffers.data, .table_bytes = buffers.table});
+    return directory->open_store(store_name(kind),
+                                 {.path = {},
+                                  .write_buffer_bytes = buffers.data,
+                                  .table_bytes = buffers.table,
+                                  .open_files_max = node.descriptors.database_files});
   }
   return store::DataStore::open(std::make_unique<store::MemoryEngine>(false));
 }
@@ -49,7 +54,7 @@ Result<OpenedStores> open_stores(NodeState& node, const NodeDirectory& directory
   opened.log = std::make_unique<LogWriter>(std::move(*log), node.log_stats, node.disk_room);
   for (const StoreKind kind : kStoreKinds) {
     const bool is_lost = directory.inspection().lost_stores.contains(kind);
-    auto data = open_data(is_lost ? nullptr : directory.get(), kind, buffers);
+    auto data = open_data(node, is_lost ? nullptr : directory.get(), kind, buffers);
     if (!data) return data.error();
     const Result<range::AppliedIndexes> applied =
         is_lost ? range::committed_indexes(opened.log->log()) : range::applied_indexes(**data);

@@ -1,6 +1,5 @@
 #include "kv/store/blobs.h"
 
-#include <leveldb/cache.h>
 #include <leveldb/db.h>
 #include <leveldb/write_batch.h>
 
@@ -18,15 +17,6 @@ Result<std::optional<BlobAddress>> address_in(const Result<std::optional<std::st
   if (!value) return value.error();
   return value->has_value() ? blob_address(**value) : std::nullopt;
 }
-
-struct OpenFile {
-  ~OpenFile() { files.close(file); }
-
-  FileSystem& files;
-  int file;
-};
-/// Few, because the descriptors belong to clients.
-constexpr std::size_t kOpenFilesMax = 16;
 
 Error bad_blob(const std::string& path, std::uint32_t offset) {
   return damage(path + ": damaged after byte " + std::to_string(offset));
@@ -49,10 +39,7 @@ Status visit(FileSystem& files, const std::string& path, std::uint64_t number, a
 }  // namespace
 
 Blobs::Blobs(FileSystem& files, Database& database, const DiskEngineOptions& options)
-    : files_(files),
-      database_(database),
-      options_(options),
-      open_files_(leveldb::NewLRUCache(kOpenFilesMax)) {}
+    : files_(files), database_(database), options_(options) {}
 
 Blobs::~Blobs() = default;
 
@@ -81,7 +68,6 @@ Status Blobs::verify(FileSystem& files, const std::string& path) {
 
 Status Blobs::load() {
   ledger_ = {};
-  open_files_->Prune();
   const std::unique_ptr<leveldb::Iterator> at(database_.db().NewIterator(checked_read()));
   for (at->Seek(slice_of(BlobLedger::kPrefix)); at->Valid(); at->Next()) {
     if (!ledger_.load(at->key().ToString(), at->value().ToString()))
@@ -133,26 +119,11 @@ Result<std::optional<std::string>> Blobs::stored(std::string_view key) {
   return database_.explain("read", got);
 }
 
-std::int64_t Blobs::read_bytes(const BlobAddress& address, std::span<char> into) {
-  const std::string name = std::to_string(address.file);
-  leveldb::Cache::Handle* handle = open_files_->Lookup(name);
-  if (handle == nullptr) {
-    const int file = files_.open_read(path_of(address.file));
-    if (file < 0) return file;
-    handle = open_files_->Insert(
-        name, new OpenFile{files_, file}, 1,
-        [](const leveldb::Slice&, void* one) { delete static_cast<OpenFile*>(one); });
-  }
-  const std::int64_t got = read_fully(
-      files_, static_cast<OpenFile*>(open_files_->Value(handle))->file, address.offset, into);
-  open_files_->Release(handle);
-  return got;
-}
-
 Result<std::string> Blobs::read(std::string_view key, const BlobAddress& address) {
   std::string bytes(address.size, '\0');
-  if (const std::int64_t got = read_bytes(address, bytes); got < 0)
-    return database_.noted(read_error(path_of(address.file), got));
+  const std::string path = path_of(address.file);
+  if (const std::int64_t got = database_.open_files().read(path, address.offset, bytes); got < 0)
+    return database_.noted(read_error(path, got));
   const std::optional<BlobRecord> record = BlobRecord::at(bytes);
   std::optional<std::string> value = record && record->key == key ? record->value() : std::nullopt;
   if (value) return std::move(*value);
@@ -244,7 +215,7 @@ Status Blobs::flush() {
   lock.unlock();
   std::uint64_t bytes = 0;
   for (const std::uint64_t file : removable) {
-    open_files_->Erase(std::to_string(file));
+    database_.open_files().close(path_of(file));
     bytes += std::max<std::int64_t>(files_.size(path_of(file)), 0);
     files_.remove(path_of(file));  // if that fails, the next open() does it
   }

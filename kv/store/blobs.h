@@ -13,7 +13,6 @@
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <span>
 #include <string>
 #include <vector>
 
@@ -22,7 +21,6 @@
 #include "kv/store/disk_engine.h"
 
 namespace leveldb {
-class Cache;
 class Snapshot;
 }  // namespace leveldb
 
@@ -81,7 +79,6 @@ class Blobs {
   std::string path_of(std::uint64_t file) const;
   Status load();
   Pin begin_reading(bool also_later);
-  std::int64_t read_bytes(const BlobAddress& address, std::span<char> into);
   void put_address(Draft& draft, std::string_view key, std::size_t offset);
   Status write_file(const Draft& draft);
   Status commit(Draft& draft);
@@ -90,7 +87,6 @@ class Blobs {
   FileSystem& files_;
   Database& database_;
   const DiskEngineOptions options_;
-  const std::unique_ptr<leveldb::Cache> open_files_;  // by their numbers
   std::atomic<std::uint64_t> freed_bytes_ = 0;
   std::mutex writing_;        // held for a whole batch; locked before mutex_
   mutable std::mutex mutex_;  // guards the following

@@ -118,6 +118,7 @@ void Database::close() {
     db_.reset();
   }
   env_.reset();
+  open_files_.close_all();
 }
 
 Status Database::open() {
@@ -145,7 +146,7 @@ Status Database::open_clean() {
   } else if (options_.must_exist) {
     return damage(current + ": missing, in a data directory that has been in use");
   }
-  env_ = std::make_unique<DiskEnv>(files_,
+  env_ = std::make_unique<DiskEnv>(files_, open_files_,
                                    DiskEnvOptions{.discard_logs = options_.discard_logs,
                                                   .hold_background = options_.hold_background,
                                                   .after_job = [this] { backlog_.measure(); }});
@@ -155,7 +156,7 @@ Status Database::open_clean() {
   options.env = &env_->env();
   options.info_log = no_log_.get();
   options.write_buffer_size = options_.write_buffer_bytes;
-  options.max_open_files = options_.open_files_max;
+  options.max_open_files = options_.tables_max;
   options.block_cache = cache_.get();
   options.block_size = options_.block_bytes;
   options.max_file_size = options_.file_bytes_max;

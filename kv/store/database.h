@@ -23,6 +23,7 @@
 #include "kv/store/compaction_backlog.h"
 #include "kv/store/disk_env.h"
 #include "kv/store/file_system.h"
+#include "kv/store/open_files.h"
 #include "kv/store/open_mode.h"
 
 namespace leveldb {
@@ -48,7 +49,8 @@ struct DatabaseOptions {
   std::size_t block_bytes = 0;
   std::size_t cache_bytes = 0;
   std::size_t file_bytes_max = 0;
-  int open_files_max = 0;
+  int tables_max = 0;  ///< whose index and filter stay in memory
+  std::size_t open_files_max = 0;
   bool bloom_filter = false;
   bool compress = false;
   OpenMode mode{};
@@ -79,6 +81,8 @@ class Database {
 
   /// Requires: usable().
   leveldb::DB& db();
+  /// For further files in its folder. `open` closes them.
+  OpenFiles& open_files() { return open_files_; }
 
   Status write(leveldb::WriteBatch& batch, bool sync);
   /// Makes all earlier writes durable by writing the memtable to table files. Concurrent writes are
@@ -122,6 +126,7 @@ class Database {
   std::unique_ptr<leveldb::Logger> no_log_;
   std::unique_ptr<const leveldb::FilterPolicy> filter_;
   std::unique_ptr<leveldb::Cache> cache_;
+  OpenFiles open_files_{files_, options_.open_files_max};
   CompactionBacklog backlog_{files_};
   std::unique_ptr<DiskEnv> env_;
   std::optional<DiskEnv::Hold> hold_;

@@ -8,6 +8,7 @@
 
 #include "kv/store/engine.h"
 #include "kv/store/file_system.h"
+#include "kv/store/open_files.h"
 #include "kv/store/open_mode.h"
 
 namespace skald::store {
@@ -20,6 +21,7 @@ struct DiskEngineOptions {
   OpenMode mode{};
   bool hold_background = false;
   std::size_t table_bytes = 16 << 20;
+  std::size_t open_files_max = OpenFiles::kLeast;
   /// Values of this size go into a blob file, if one write-back has `blob_file_bytes` of them.
   /// Fewer cost LevelDB little, and would make many small files.
   std::size_t blob_value_bytes = 1024;

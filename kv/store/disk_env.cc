@@ -82,22 +82,19 @@ class SequentialDiskFile final : public leveldb::SequentialFile {
   std::uint64_t offset_ = 0;
 };
 
-/// `file` is negative if `tail` has all of it.
+/// It holds no file descriptor. LevelDB removes a table only after its last reader has ended.
 class RandomAccessDiskFile final : public leveldb::RandomAccessFile {
  public:
-  RandomAccessDiskFile(FileSystem& files, int file, std::string path,
+  RandomAccessDiskFile(OpenFiles& files, std::string path,
                        std::shared_ptr<const WriteFailure::Tail> tail)
-      : files_(files), file_(file), path_(std::move(path)), tail_(std::move(tail)) {}
-  ~RandomAccessDiskFile() override {
-    if (file_ >= 0) files_.close(file_);
-  }
+      : files_(files), path_(std::move(path)), tail_(std::move(tail)) {}
+  ~RandomAccessDiskFile() override { files_.close(path_); }
 
   LStatus Read(std::uint64_t offset, std::size_t n, leveldb::Slice* result,
                char* scratch) const override {
     const std::size_t on_disk =
         tail_ ? std::min<std::uint64_t>(n, tail_->offset - std::min(offset, tail_->offset)) : n;
-    const std::int64_t got =
-        on_disk == 0 ? 0 : read_fully(files_, file_, offset, {scratch, on_disk});
+    const std::int64_t got = on_disk == 0 ? 0 : files_.read(path_, offset, {scratch, on_disk});
     if (got < 0) return to_read_status(path_, got);
     auto size = static_cast<std::size_t>(got);
     if (tail_ && offset + size - tail_->offset < tail_->bytes.size())
@@ -107,8 +104,7 @@ class RandomAccessDiskFile final : public leveldb::RandomAccessFile {
   }
 
  private:
-  FileSystem& files_;
-  const int file_;
+  OpenFiles& files_;
   const std::string path_;
   const std::shared_ptr<const WriteFailure::Tail> tail_;
 };
@@ -336,11 +332,12 @@ class BackgroundThread {
 /// only for time and sleep.
 class DiskEnv::Impl final : public leveldb::EnvWrapper {
  public:
-  Impl(FileSystem& files, DiskEnvOptions options)
+  Impl(FileSystem& files, OpenFiles& open_files, DiskEnvOptions options)
       : EnvWrapper(leveldb::Env::Default()),
         background(options.hold_background,
                    options.discard_logs ? kReadAtStart : std::chrono::seconds(0)),
         files_(files),
+        open_files_(open_files),
         discard_logs_(options.discard_logs),
         after_job_(options.after_job) {}
 
@@ -354,9 +351,9 @@ class DiskEnv::Impl final : public leveldb::EnvWrapper {
                               leveldb::RandomAccessFile** result) override {
     *result = nullptr;
     auto tail = failure.tail_of(path);
-    const int file = files_.open_read(path);
-    if (file < 0 && (!tail || tail->offset > 0)) return to_read_status(path, file);
-    *result = new RandomAccessDiskFile(files_, file, path, std::move(tail));
+    const std::int64_t opened = open_files_.read(path, 0, {});
+    if (opened < 0 && (!tail || tail->offset > 0)) return to_read_status(path, opened);
+    *result = new RandomAccessDiskFile(open_files_, path, std::move(tail));
     return LStatus::OK();
   }
   LStatus NewWritableFile(const std::string& path, leveldb::WritableFile** result) override {
@@ -448,12 +445,13 @@ class DiskEnv::Impl final : public leveldb::EnvWrapper {
 
  private:
   FileSystem& files_;
+  OpenFiles& open_files_;
   const bool discard_logs_;
   const std::function<void()> after_job_;
 };
 
-DiskEnv::DiskEnv(FileSystem& files, DiskEnvOptions options)
-    : impl_(std::make_unique<Impl>(files, options)) {}
+DiskEnv::DiskEnv(FileSystem& files, OpenFiles& open_files, DiskEnvOptions options)
+    : impl_(std::make_unique<Impl>(files, open_files, options)) {}
 DiskEnv::~DiskEnv() = default;
 
 leveldb::Env& DiskEnv::env() { return *impl_; }

@@ -19,6 +19,7 @@
 
 #include "config/base/result.h"
 #include "kv/store/file_system.h"
+#include "kv/store/open_files.h"
 
 namespace leveldb {
 class Env;
@@ -36,7 +37,8 @@ struct DiskEnvOptions {
 
 class DiskEnv {
  public:
-  DiskEnv(FileSystem& files, DiskEnvOptions options);
+  /// Tables are read through `open_files`, which must outlive it.
+  DiskEnv(FileSystem& files, OpenFiles& open_files, DiskEnvOptions options);
   ~DiskEnv();
   DiskEnv(const DiskEnv&) = delete;
   DiskEnv& operator=(const DiskEnv&) = delete;

@@ -117,7 +117,8 @@ Status DiskLogStore::reopen() {
                                 .block_bytes = 16 << 10,
                                 .cache_bytes = 8 << 20,
                                 .file_bytes_max = options_.table_bytes,
-                                .open_files_max = 256,
+                                .tables_max = 256,
+                                .open_files_max = options_.open_files_max,
                                 .mode = options_.mode,
                                 .hold_background = options_.hold_background});
   }

@@ -11,6 +11,7 @@
 
 #include "kv/store/file_system.h"
 #include "kv/store/log_store.h"
+#include "kv/store/open_files.h"
 #include "kv/store/open_mode.h"
 
 namespace skald::store {
@@ -28,6 +29,7 @@ struct DiskLogOptions {
   OpenMode mode{};
   bool hold_background = false;
   std::size_t table_bytes = 32 << 20;
+  std::size_t open_files_max = OpenFiles::kLeast;
   /// If set, a log that has lost its end opens all the same, and this is told of the loss. Only for
   /// a node without peers: one that has forgotten votes and acks must not give new ones.
   std::function<void(const Error&)> on_lost_end{};

@@ -8,7 +8,7 @@ store_lib = static_library('skald_store',
         'file_system.cc', 'files.cc', 'last_synced.cc', 'log_codec.cc', 'log_commit.cc',
         'inventory.cc', 'log_types.cc', 'manifest.cc', 'remains.cc', 'table_file.cc',
         'memory_engine.cc', 'memory_log_store.cc', 'overlay_file_system.cc', 'record_log.cc',
-        'replayable.cc', 'write_cache.cc', 'write_failure.cc'),
+        'open_files.cc', 'replayable.cc', 'write_cache.cc', 'write_failure.cc'),
   include_directories: root,
   dependencies: [absl_hash, base, leveldb, dependency('snappy'), threads])
 store = declare_dependency(link_with: store_lib, dependencies: [base])

@@ -44,6 +44,11 @@ class FaultFileSystem final : public FileSystem {
   std::function<void(std::int64_t)> on_backlog = [](std::int64_t) {};
   void count_backlog(std::int64_t bytes) override { on_backlog(bytes); }
 
+  std::size_t open_files() const {
+    const std::lock_guard lock(mutex_);
+    return open_.size();
+  }
+
   // Functions for damaging files.
   std::vector<std::string> paths() const;
   std::string content(const std::string& path) const;

@@ -40,7 +40,8 @@ BOOST_AUTO_TEST_CASE(a_failure_during_a_compaction_is_hidden_and_nothing_more_re
   for (std::uint64_t call = 0;; ++call) {
     FaultFileSystem files(call);
     BOOST_REQUIRE(files.make_directory("/db") == 0);
-    DiskEnv env(files, {});
+    OpenFiles open_files(files, OpenFiles::kLeast);
+    DiskEnv env(files, open_files, {});
     BOOST_REQUIRE(write_file(env, "/db/old"));
     std::optional<DiskEnv::Compaction> compaction(env);
     files.fail_at(files.calls() + 1 + call, ENOSPC);
