@@ -17,11 +17,22 @@ bool is_host_character(char c) {
 
 }  // namespace
 
-bool is_address(const std::string& text) {
-  in6_addr six = {};
-  in_addr four = {};
-  return inet_pton(AF_INET, text.c_str(), &four) == 1 ||
-         inet_pton(AF_INET6, text.c_str(), &six) == 1;
+constexpr Address kMapped{{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff}, true};
+
+const unsigned char* Address::ipv4() const {
+  return std::equal(&bits[0], &bits[12], kMapped.bits.data()) ? &bits[12] : nullptr;
+}
+
+bool Address::is_loopback() const {
+  return ipv4() != nullptr ? *ipv4() == 127 : std::ranges::equal(bits, in6addr_loopback.s6_addr);
+}
+
+std::optional<Address> parse_address(std::string_view text) {
+  if (text.find('\0') != text.npos) return std::nullopt;
+  const std::string whole(text);
+  if (Address four = kMapped; inet_pton(AF_INET, whole.c_str(), &four.bits[12]) == 1) return four;
+  if (Address six; inet_pton(AF_INET6, whole.c_str(), six.bits.data()) == 1) return six;
+  return std::nullopt;
 }
 
 bool is_host(const std::string& text) {
@@ -30,7 +41,8 @@ bool is_host(const std::string& text) {
          std::all_of(text.begin(), text.end(), is_host_character);
 }
 
-std::optional<Endpoint> parse_endpoint(std::string_view text, std::uint16_t default_port) {
+std::optional<Endpoint> parse_endpoint(std::string_view text, std::uint16_t default_port,
+                                       ZeroPort zero) {
   Endpoint endpoint{std::string(text), default_port};
   std::string_view port;
   const std::size_t colon = text.rfind(':');
@@ -52,7 +64,8 @@ std::optional<Endpoint> parse_endpoint(std::string_view text, std::uint16_t defa
         std::from_chars(port.data(), port.data() + port.size(), endpoint.port);
     if (error != std::errc() || rest != port.data() + port.size()) return std::nullopt;
   }
-  if (endpoint.port == 0 || !is_host(endpoint.host)) return std::nullopt;
+  if ((endpoint.port == 0 && zero == ZeroPort::refused) || !is_host(endpoint.host))
+    return std::nullopt;
   return endpoint;
 }
 

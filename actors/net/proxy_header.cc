@@ -1,11 +1,10 @@
 #include "actors/net/proxy_header.h"
 
-#include <arpa/inet.h>
-#include <netinet/in.h>
-
 #include <algorithm>
 #include <charconv>
 #include <string>
+
+#include "config/endpoint.h"
 
 namespace skald::actors::net {
 
@@ -53,18 +52,17 @@ ProxyHeader read_text(std::string_view bytes) {
   const std::string_view family = next_word(line);
   if (family == "UNKNOWN") return complete(end + 2, std::nullopt);
   if (family != "TCP4" && family != "TCP6") return invalid("PROXY line of an unknown family");
-  const std::string source(next_word(line));
-  const std::string destination(next_word(line));
+  const auto source = config::parse_address(next_word(line));
+  const auto destination = config::parse_address(next_word(line));
   const auto port = port_of(next_word(line));
   const auto destination_port = port_of(next_word(line));
-  const int kind = family == "TCP4" ? AF_INET : AF_INET6;
-  unsigned char from[sizeof(in6_addr)];
-  unsigned char to[sizeof(in6_addr)];
-  const bool sound = inet_pton(kind, source.c_str(), from) == 1 &&
-                     inet_pton(kind, destination.c_str(), to) == 1 && port && destination_port &&
+  const bool is_four = family == "TCP4";
+  const bool sound = source && source->is_dotted == is_four && destination &&
+                     destination->is_dotted == is_four && port && destination_port &&
                      line.empty() && bytes[end - 1] != ' ';
   if (!sound) return invalid("PROXY line with a malformed address");
-  return complete(end + 2, kind == AF_INET ? peer_of_ipv4(from, *port) : peer_of_ipv6(from, *port));
+  return complete(end + 2, is_four ? peer_of_ipv4(source->ipv4(), *port)
+                                   : peer_of_ipv6(source->bits.data(), *port));
 }
 
 std::uint16_t number_at(std::string_view bytes, std::size_t at) {

@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <optional>
 
-#include "actors/net/peer.h"
 #include "config/base/text.h"
+#include "config/url.h"
 
 namespace skald::actors::net {
 
@@ -93,9 +93,11 @@ bool is_relayed(std::string_view headers) {
 /// True for origins like "http://localhost:8080" or "http://127.0.0.1". False for the origin
 /// "null", because any web site can make a browser send that.
 bool is_local_origin(std::string_view origin) {
-  take_until(origin, "://");
-  if (const std::optional<Peer> host = peer_of_text(origin)) return host->loopback;
-  return equal_ignoring_case(take_until(origin, ":"), "localhost");
+  const std::optional<config::Url> url = config::parse_url(std::string(origin));
+  if (!url) return false;
+  const std::string& host = url->hosts[0].host;
+  const std::optional<config::Address> address = config::parse_address(host);
+  return address ? address->is_loopback() : equal_ignoring_case(host, "localhost");
 }
 
 WebSocketAnswer refuse(const char* status, const char* why, const char* header = "") {

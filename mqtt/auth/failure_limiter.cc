@@ -1,13 +1,12 @@
 #include "mqtt/auth/failure_limiter.h"
 
-#include <arpa/inet.h>
-
 #include <algorithm>
 #include <bit>
 #include <string>
 #include <utility>
 
 #include "config/base/random.h"
+#include "config/endpoint.h"
 
 namespace skald::auth {
 
@@ -30,13 +29,10 @@ std::string_view tenant_of(std::string_view name) {
 }  // namespace
 
 std::string network_of(std::string_view address) {
-  in6_addr six{};
-  if (inet_pton(AF_INET6, std::string(address).c_str(), &six) != 1) return std::string(address);
-  const auto* bytes = reinterpret_cast<const char*>(six.s6_addr);
-  if (!IN6_IS_ADDR_V4MAPPED(&six)) return std::string(bytes, 8);
-  char text[INET_ADDRSTRLEN] = {};
-  inet_ntop(AF_INET, bytes + 12, text, sizeof text);
-  return text;
+  const std::optional<config::Address> parsed = config::parse_address(address);
+  if (!parsed) return std::string(address);
+  const std::string bytes(parsed->bits.begin(), parsed->bits.end());
+  return parsed->ipv4() != nullptr ? bytes.substr(10) : bytes.substr(0, 8);
 }
 
 FailureLimiter::FailureLimiter(const Options& options)
