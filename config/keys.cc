@@ -165,7 +165,8 @@ constexpr Key kKeys[] = {
    "whether clients present a certificate signed by an authority in `client_ca_file`",
    kClientCertificate},
   {"listener", "client_ca_file", in_listener<&Listener::client_ca_file>, 0, kMaxPath, "",
-   "PEM file of the authorities that sign clients' certificates", {}},
+   "PEM file of the authorities that sign clients' certificates; SIGHUP reloads it and disconnects "
+   "the clients of those that have left it", {}},
   {"listener", "revoked_file", in_listener<&Listener::revoked_file>, 0, kMaxPath, "",
    "PEM file with revocation lists for client certificates; SIGHUP reloads it and disconnects "
    "revoked clients; empty = none", {}},
@@ -185,6 +186,9 @@ constexpr Key kKeys[] = {
   {"listener", "default_role", in_listener<&Listener::default_role>, 0, 1024, "",
    "roles, separated by commas, of this listener's clients that have no rules of their own; empty "
    "= as `[auth]` says", {}},
+  {"listener", "tenant", in_listener<&Listener::tenant>, 0, 64, "",
+   "the only tenant whose clients this listener admits; a token of that tenant may register "
+   "certificates for it; empty = all tenants", {}},
   {"listener", "path", in_listener<&Listener::path>, 0, 1024, "",
    "the only path that WebSocket clients may ask for, as `/mqtt`; empty = any", {}},
   {"listener", "origins", in_listener<&Listener::origins>, 0, 4096, "",

@@ -1,9 +1,8 @@
 #include "config/listeners.h"
 
-#include <arpa/inet.h>
-
 #include <algorithm>
 
+#include "config/accounts.h"
 #include "config/endpoint.h"
 #include "config/keys.h"
 #include "config/networks.h"
@@ -31,6 +30,8 @@ class Faults {
       check_tls(listener);
       check_clients(listener);
       check_forwarded_for(listener);
+      if (!listener.tenant.empty() && !is_tenant_key(listener.tenant))
+        add("tenant", "must be a tenant's name: letters, digits, _, - and .");
       if (const auto networks = Networks::parse(listener.proxy_from); !networks) {
         add("proxy_from", networks.error().message);
       }
@@ -120,11 +121,8 @@ std::vector<ListenerFault> faults_of_listeners(const Options& options) {
 bool is_socket_path(const std::string& bind) { return bind.starts_with('/'); }
 
 bool is_loopback(const std::string& bind) {
-  if (bind == kLocalhost || is_socket_path(bind)) return true;
-  in_addr four = {};
-  if (inet_pton(AF_INET, bind.c_str(), &four) == 1) return ntohl(four.s_addr) >> 24 == 127;
-  in6_addr six = {};
-  return inet_pton(AF_INET6, bind.c_str(), &six) == 1 && IN6_IS_ADDR_LOOPBACK(&six);
+  return bind == kLocalhost || is_socket_path(bind) ||
+         parse_address(bind).value_or(Address{}).is_loopback();
 }
 
 bool overlap(const std::string& a, std::uint16_t port_a, const std::string& b,

@@ -135,9 +135,7 @@ bool Acceptor::accept_one(int fd, std::vector<AcceptedSockets>& by_loop) {
   placed.from.port = peer.port;
   placed.from.local_port = local->socket.port;
   placed.from.loopback = peer.loopback;
-  placed.from.anonymous = listener.options().anonymous;
-  placed.from.dialect = auth::LoginDialect::of(listener.options());
-  placed.from.default_role = listener.options().default_role;
+  placed.from.set_listener(listener.options());
   placed.from_proxy = from_proxy;
   placed.listener = &listener;
   return true;

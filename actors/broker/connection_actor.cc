@@ -136,7 +136,9 @@ std::optional<broker::ClientCertificate> ConnectionActor::certificate() const {
                                    net::expiry_of(shown), net::start_of(shown)};
 }
 
-bool ConnectionActor::is_revoked() const { return listener_.revokes(transport_); }
+const char* ConnectionActor::why_untrusted() {
+  return listener_.why_untrusted(transport_, trusted_version_);
+}
 
 void ConnectionActor::await_room() {
   if (write_event_ == nullptr) {

@@ -51,7 +51,7 @@ class ConnectionActor final : public LightActor, private broker::ClientTransport
   std::size_t segment_bytes() const override { return transport_.segment_bytes(); }
   void introduce(broker::Peer& client, std::optional<std::string>& user) override;
   std::optional<broker::ClientCertificate> certificate() const override;
-  bool is_revoked() const override;
+  const char* why_untrusted() override;
   const char* failure() const override { return transport_.failure(); }
   bool has_ended() const override { return transport_.has_ended(); }
   void end_output() override;
@@ -60,9 +60,10 @@ class ConnectionActor final : public LightActor, private broker::ClientTransport
   LoopActor& loop_actor_;
   const net::Listener& listener_;
   net::Transport transport_;
-  const bool from_proxy_;   // the peer is a trusted proxy
-  bool announced_ = false;  // announce() has run, so it must not log again
-  bool wanted_ = true;      // the broker wants input from the client
+  const bool from_proxy_;              // the peer is a trusted proxy
+  bool announced_ = false;             // announce() has run, so it must not log again
+  bool wanted_ = true;                 // the broker wants input from the client
+  std::uint32_t trusted_version_ = 0;  // see net::Listener::why_untrusted()
   event read_event_{};
   event* write_event_ = nullptr;
   broker::Connection connection_;

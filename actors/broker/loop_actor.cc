@@ -169,9 +169,15 @@ void LoopActor::on_throttle(evutil_socket_t, short, void* self) noexcept {
   loop_actor->broker_.tick_throttle(Clock::cluster_us());
 }
 
+void LoopActor::take_issuer_keys() {
+  if (const auto keys = node_.issuer_keys.newer(issuer_keys_version_))
+    broker_.on_issuer_keys(*keys);
+}
+
 void LoopActor::on_round() noexcept {
   enter();
   new_burst();
+  take_issuer_keys();
   begin_handshakes();
   if (const std::uint64_t us = broker_.end_round(Clock::cluster_us(), node_.clock.now_us()))
     alarm_->wake_within(us);

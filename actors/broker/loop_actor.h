@@ -86,11 +86,13 @@ class LoopActor final : public Pinned, private Loop::Client, private broker::Sha
   template <class What>
   void input(What&& what) {
     new_burst();
+    take_issuer_keys();
     what();
     carry_out();
   }
   void accept(const AcceptedSockets& accepted);
   void begin_handshakes();
+  void take_issuer_keys();
   bool end_if_gone(const Accepted& socket);
   void serve(const Accepted& socket);
   void drop(const Accepted& socket);
@@ -122,6 +124,7 @@ class LoopActor final : public Pinned, private Loop::Client, private broker::Sha
   caf::strong_actor_ptr stop_asked_by_;
   mutable std::shared_ptr<const std::map<NodeId, EpochNumber>> ended_;
   mutable std::uint64_t ended_version_ = 0;
+  std::uint64_t issuer_keys_version_ = 0;
 };
 
 }  // namespace skald::actors

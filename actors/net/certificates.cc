@@ -9,7 +9,7 @@
 #include <ctime>
 #include <map>
 
-#include "actors/net/revocation.h"
+#include "actors/net/chain.h"
 #include "actors/net/tls_files.h"
 #include "config/base/free_by.h"
 #include "config/base/hex.h"
@@ -115,17 +115,6 @@ int check_only_dates(X509_STORE_CTX* check, void*) {
                                                             : X509_V_OK;
   X509_STORE_CTX_set_error(check, error);
   return error == X509_V_OK;
-}
-
-/// An OpenSSL verify callback that trusts a listed intermediate authority without its root. This
-/// error says that the chain has reached one. With the flag set from the start, the chain would end
-/// at the lowest listed authority, and the revocation of a higher one would go unseen.
-int verify_client(int verified, X509_STORE_CTX* check) {
-  if (verified == 1 || X509_STORE_CTX_get_error(check) != X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT)
-    return refuse_revoked(verified, check);
-  X509_STORE_CTX_set_flags(check, X509_V_FLAG_PARTIAL_CHAIN);
-  X509_STORE_CTX_set_error(check, X509_V_OK);
-  return 1;
 }
 
 /// The names only help a client to choose among its certificates (RFC 8446 4.2.4). A long list

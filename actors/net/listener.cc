@@ -1,7 +1,7 @@
 #include "actors/net/listener.h"
 
+#include "actors/net/chain.h"
 #include "actors/net/proxy_layer.h"
-#include "actors/net/revocation.h"
 #include "actors/net/tls_layer.h"
 #include "actors/net/websocket_layer.h"
 #include "actors/process/log.h"
@@ -58,11 +58,14 @@ bool Listener::is_proxy(const Peer& peer) const {
   return config::is_socket_path(options_.bind) || proxies_.contains(peer.address);
 }
 
-bool Listener::revokes(const Transport& transport) const {
-  if (options_.revoked_file.empty()) return false;
+const char* Listener::why_untrusted(const Transport& transport, std::uint32_t& version) const {
+  const std::uint32_t newest = version_;
+  if (options_.client_ca_file.empty() || version == newest) return nullptr;
   Introduction client;
   transport.introduce(client);
-  return is_revoked(client.tls, context().get());
+  const char* const why = why_client_untrusted(client.tls, context().get());
+  if (why == nullptr) version = newest;
+  return why;
 }
 
 Result<Certificates> Listener::read_certificates() const {
@@ -73,6 +76,7 @@ void Listener::use(Certificates certificates) {
   for (const std::string& warning : certificates.warnings) log_warning("{}", warning);
   const std::lock_guard lock(mutex_);
   certificates_ = std::move(certificates);
+  ++version_;
 }
 
 std::int64_t Listener::certificate_ends_s() const {

@@ -2,9 +2,10 @@
 // share.
 //
 // Created at startup, and shared by the acceptor and the loops. A reload changes only the
-// certificates; open connections keep their old ones.
+// certificates; open connections keep their old ones, and are judged by the new authorities.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <mutex>
@@ -36,10 +37,10 @@ class Listener {
   std::shared_ptr<SSL_CTX> context() const;
   /// True if this peer is a trusted proxy, which may report its client's address.
   bool is_proxy(const Peer& peer) const;
-  /// True if the newest revocation lists revoke a certificate in this client's chain. Call it on
-  /// the connection's thread.
-  /// Requires: `transport` comes from open().
-  bool revokes(const Transport& transport) const;
+  /// Judges the client's certificate by the newest authorities and revocation lists; see chain.h.
+  /// `version` begins as 0, and spares the work until these change. Call it on the connection's
+  /// thread. Requires: `transport` comes from open(), and its handshake has ended.
+  const char* why_untrusted(const Transport& transport, std::uint32_t& version) const;
 
   /// Reads the current certificate files. Without TLS the result is empty.
   Result<Certificates> read_certificates() const;
@@ -55,6 +56,7 @@ class Listener {
   const config::Listener options_;
   const config::Networks proxies_;
   const WebSocketRules rules_;
+  std::atomic<std::uint32_t> version_ = 0;  // counts use()
   mutable std::mutex mutex_;
   Certificates certificates_;  // guarded by mutex_
 };

@@ -2,9 +2,10 @@
 openssl = dependency('openssl')
 wslay = cpp.find_library('wslay')  # has no .pc file
 net_lib = static_library('skald_net',
-  files('admin_socket.cc', 'certificates.cc', 'client_tls.cc', 'encoded.cc', 'expiries.cc',
+  files('admin_socket.cc', 'certificates.cc', 'chain.cc',
+        'client_tls.cc', 'encoded.cc', 'expiries.cc',
         'listener.cc', 'listeners.cc', 'listening_socket.cc', 'node_certificates.cc', 'peer.cc',
-        'proxy_header.cc', 'proxy_layer.cc', 'revocation.cc', 'tls_files.cc', 'tls_layer.cc',
+        'proxy_header.cc', 'proxy_layer.cc', 'tls_files.cc', 'tls_layer.cc',
         'transport.cc', 'websocket_client.cc', 'websocket_layer.cc', 'websocket_request.cc'),
   log_sources,
   include_directories: root, implicit_include_directories: false,

@@ -4,31 +4,12 @@
 #include <openssl/x509.h>
 
 #include "actors/net/certificates.h"
-#include "actors/net/revocation.h"
+#include "actors/net/chain.h"
 #include "actors/net/tls_files.h"
-#include "config/base/assert.h"
-#include "config/base/free_by.h"
 
 namespace skald::actors::net {
 
 namespace {
-
-using ChainCheck = std::unique_ptr<X509_STORE_CTX, FreeBy<X509_STORE_CTX_free>>;
-
-/// Verifies the chain from `certificate` to the authority of `context`, ignoring dates. The error
-/// text is OpenSSL's.
-Result<ChainCheck> check_chain(X509* certificate, STACK_OF(X509) * intermediates,
-                               SSL_CTX* context) {
-  ChainCheck check(X509_STORE_CTX_new());
-  SKALD_ASSERT(check != nullptr);  // fails only when out of memory
-  SKALD_ASSERT(X509_STORE_CTX_init(check.get(), SSL_CTX_get_cert_store(context), certificate,
-                                   intermediates) == 1);
-  X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_NO_CHECK_TIME);
-  X509_STORE_CTX_set_verify_cb(check.get(), &refuse_revoked);
-  if (X509_verify_cert(check.get()) == 1) return check;
-  ERR_clear_error();
-  return Error{X509_verify_cert_error_string(X509_STORE_CTX_get_error(check.get()))};
-}
 
 /// True if an authority in `chain` has signed one of the revocation lists. It checks the signature
 /// and not just the issuer's name, because all authorities created by `skald cert` have the same

@@ -46,7 +46,6 @@ std::string limits_key(const std::string& tenant) {
 /// `text` must outlive the user.
 void give_credential(StoredUser& user, const UserEdit& edit, std::string_view text) {
   const bool is_repeated = text == user.credential().text();  // as by a repeated import
-  if (edit.keep_old_s == 0 && is_repeated) return;
   // An old one that the first use would end proves that the devices do not have the present one.
   const bool may_be_in_use = user.keeps_old_until_end;
   if (user.old_until_ms <= edit.now_ms || (may_be_in_use && !is_repeated))
@@ -175,6 +174,39 @@ Error AccountEditor::no_such_user(const std::string& login) const {
           : "does not exist");
 }
 
+/// Returns the form in which the user "tenant/user" may have this fingerprint. The error continues
+/// a sentence about the user.
+Result<std::string> AccountEditor::claim(const std::string& fingerprint, const std::string& user) {
+  const auto owner_of = [this](std::string_view one) {
+    return table_.find(records::key_of(Kind::fingerprint, one));
+  };
+  const std::string tenant = user.substr(0, user.find('/'));
+  const std::string confined = confined_fingerprint(fingerprint, tenant);
+  // An access token is a secret, so only its owner can name it. A certificate that an operator has
+  // given to this user stays as it is.
+  const bool confines = !only_tenant_.empty() && !certificate_in(fingerprint).empty() &&
+                        owner_of(fingerprint) != user;
+  if (confines && std::ranges::none_of(files_.listeners, [&tenant](const config::Listener& one) {
+        return one.tenant == tenant && one.user_from == config::UserFrom::fingerprint;
+      }))
+    return Error{
+        "can get a certificate from a tenant's token only if a [[listener]] has tenant = " +
+        config::quoted(tenant) + " and user_from = \"fingerprint\"; ask the operator"};
+  if (confines && level_ < 4)
+    return Error{"can get a certificate from a tenant's token only at level 4; ask the operator"};
+  const auto taken = [this](std::string_view owner) {
+    return Error{"has the certificate or access token of " + (owner.empty() || !only_tenant_.empty()
+                                                                  ? "another user"
+                                                                  : config::escaped(owner))};
+  };
+  for (const std::string_view owner : {owner_of(fingerprint), owner_of(confined)}) {
+    if (!owner.empty() && owner != user && (!confines || owner.starts_with(tenant + "/")))
+      return taken(owner);
+  }
+  if (!users_set_.insert(fingerprint).second) return taken("");
+  return confines ? confined : fingerprint;
+}
+
 /// Checks the edit's new credential for the user of this key, and returns its Credential::text().
 Result<std::string> AccountEditor::credential_in(const UserEdit& edit, const std::string& key) {
   // It has no slow hash, and no name to limit failures by.
@@ -193,11 +225,8 @@ Result<std::string> AccountEditor::credential_in(const UserEdit& edit, const std
                                           ? fingerprint_of_certificate(*edit.certificate)
                                           : fingerprint_of_access_token(*edit.access_token);
     if (!print) return wrong("is refused: " + print.error().message);
-    const std::string_view owner = table_.find(records::key_of(Kind::fingerprint, *print));
-    if (users_set_.insert(*print).second && (owner.empty() || owner == key.substr(1))) return print;
-    return wrong("has the certificate or access token of " + (owner.empty() || !only_tenant_.empty()
-                                                                  ? "another user"
-                                                                  : config::escaped(owner)));
+    const Result<std::string> claimed = claim(*print, key.substr(1));
+    return claimed ? claimed : wrong(claimed.error().message);
   }
   if (!edit.hash || edit.hash->empty()) return std::string();
   const Result<PasswordHash> parsed = PasswordHash::parse(*edit.hash);
@@ -388,6 +417,7 @@ Status AccountEditor::delete_tenant(const std::string& name, bool forgets) {
       names_it(files_.bridges))
     return about("tenant", name,
                  "still has a sink or bridge, or a [[queue]] or [[stream]] in a file");
+  if (names_it(files_.listeners)) return about("tenant", name, "still has a [[listener]]");
   bool has_users = false;
   table_.scan(stored_user_key(name, ""), {}, [&](auto, std::string_view value) {
     has_users = !StoredUser::decode(value).is_deleted();

@@ -121,6 +121,7 @@ class AccountEditor {
   Result<Identity> identity_of(const std::string& name) const;
   Error no_such_user(const std::string& login) const;
   Status check_share(records::Kind kind);
+  Result<std::string> claim(const std::string& fingerprint, const std::string& user);
   Result<std::string> credential_in(const UserEdit& edit, const std::string& key);
   Status give_roles(StoredUser& user, std::string_view roles);
   Result<std::string> key_of(Ban& ban, Claims& names) const;

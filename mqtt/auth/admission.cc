@@ -33,7 +33,10 @@ Admission examine(const Directory& directory, const codec::Connect& connect, con
                   bool asked) {
   Admission result;
   if (!origin.fingerprint.empty()) {
-    result.identity = directory.by_fingerprint(origin.fingerprint);
+    if (!origin.tenant.empty())
+      result.identity =
+          directory.by_fingerprint(confined_fingerprint(origin.fingerprint, origin.tenant));
+    if (result.identity == nullptr) result.identity = directory.by_fingerprint(origin.fingerprint);
     if (result.identity != nullptr) result.outcome = Admission::Outcome::admit;
     result.why = certificate_in(origin.fingerprint).empty()
                      ? "no user has this access token"

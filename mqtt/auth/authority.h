@@ -34,6 +34,7 @@ struct Origin {
   /// If not empty, the client can only be the user with this StoredUser::fingerprint.
   std::string fingerprint{};
   std::uint64_t certified_ms = kNotSigned;  ///< the wall time from which its certificate is valid
+  std::string_view tenant{};  ///< the listener's; its options last as long as the node
 };
 
 /// The client id prefix of the node's internal clients, such as bridges. The prefix itself grants

@@ -83,6 +83,7 @@ Result<IdentityRef> supposed_identity(const Directory& users,
       stored_credential(users, identity->tenant, identity->user).fingerprint;
   auto listener = std::ranges::find_if(listeners, [&](const config::Listener& one) {
     if (port != 0) return one.port == port;
+    if (!one.tenant.empty() && one.tenant != identity->tenant) return false;
     if (identity->credential == 0 && !print.empty())
       return certificate_in(print).empty() ? one.access_tokens
                                            : one.user_from == config::UserFrom::fingerprint;
@@ -91,6 +92,8 @@ Result<IdentityRef> supposed_identity(const Directory& users,
   });
   if (listener == listeners.end() && port == 0) listener = listeners.begin();
   if (listener == listeners.end()) return Error{"no [[listener]] has this port"};
+  if (!listener->tenant.empty() && listener->tenant != identity->tenant)
+    return Error{"the listener is for another tenant"};
   if (listener->anonymous == config::Anonymous::unrestricted && users.unrestricted())
     return users.unrestricted();
   return with_listener_role(identity, listener->default_role);

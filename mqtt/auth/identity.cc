@@ -60,7 +60,8 @@ Result<Identity> make_identity(Claims claims) {
   return Identity{.tenant = claims.tenant.value_or(std::string(kDefaultTenant)),
                   .user = std::move(claims.user),
                   .credential = claims.credential,
-                  .given = std::move(claims.rules)};
+                  .given = std::move(claims.rules),
+                  .token = std::move(claims.token)};
 }
 
 IdentityRef with_listener_role(IdentityRef identity, std::string_view role) {

@@ -10,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "config/base/result.h"
 #include "mqtt/auth/rights.h"
@@ -44,6 +45,13 @@ enum class ClientKind : std::uint8_t {
   rule,       ///< publishes the rows of a sink of type `mqtt`
 };
 
+/// Digests of what has made a JSON Web Token valid, to judge its client again without the token.
+struct TokenOrigin {
+  std::uint64_t key = 0;
+  std::uint64_t issuer = 0;
+  std::vector<std::uint64_t> audiences{};
+};
+
 /// The facts that a login method (password, certificate, token or service) reports about a client.
 /// They are not validated yet.
 struct Claims {
@@ -54,6 +62,7 @@ struct Claims {
   GivenRulesRef rules{};
   std::uint64_t lasts_ms = 0;            // the connection ends after this time; 0: never
   std::uint64_t signed_ms = kNotSigned;  // becomes Identity::signed_ms
+  std::shared_ptr<const TokenOrigin> token{};
 };
 
 /// An authenticated client. It is immutable, so all clients that log in with the password of
@@ -73,6 +82,7 @@ struct Identity {
   std::string_view listener_role{};
   /// The wall time at which its token or certificate was issued; 0 if the token does not tell.
   std::uint64_t signed_ms = kNotSigned;
+  std::shared_ptr<const TokenOrigin> token{};  ///< null unless `credential` is kByToken
 
   bool is_own() const { return kind != ClientKind::network; }
 };

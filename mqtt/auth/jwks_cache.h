@@ -40,6 +40,7 @@ class JwksCache {
   /// should log the returned error.
   Status fetched(long status, std::string_view body, std::uint64_t now_ms);
   std::size_t size() const { return keys_.size(); }
+  const KeyDigests& digests() const { return keys_.digests(); }
 
  private:
   std::string url_;

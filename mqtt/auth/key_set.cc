@@ -12,6 +12,7 @@
 #include "config/base/free_by.h"
 #include "mqtt/auth/base64.h"
 #include "mqtt/auth/json.h"
+#include "mqtt/auth/stored_user.h"
 
 namespace skald::auth {
 
@@ -76,6 +77,15 @@ Family family_of(jwa_alg algorithm) {
 /// Returns the one signature algorithm that goes with a curve of this size (RFC 7518 3.4).
 jwa_alg algorithm_of_curve(unsigned int bits) {
   return bits == 256 ? R_JWA_ALG_ES256 : bits == 384 ? R_JWA_ALG_ES384 : R_JWA_ALG_ES512;
+}
+
+/// Hashes the secret, the modulus or the point. A JWK from PEM may have a leading zero more.
+std::uint64_t digest_of_key(const json_t* jwk) {
+  std::string text;
+  for (const char* name : {"k", "n", "x"}) text += text_of(member_of(jwk, name));
+  const std::string bytes = from_base64url(text).value_or(text);
+  return std::hash<std::string>{}(
+      digest_of(bytes.substr(std::min(bytes.find_first_not_of('\0'), bytes.size()))));
 }
 
 }  // namespace
@@ -154,9 +164,10 @@ Result<KeySet> KeySet::published(std::string_view text) {
   if (!json_is_array(keys)) return Error{"is not a JWK set"};
   KeySet set;
   for (std::size_t i = 0; i < json_array_size(keys); ++i) {
-    if (set.add(json_array_get(keys, i))) {
-      std::erase_if(set.keys_, [](const Key& key) { return key.family == Family::secret; });
-    }
+    if (!set.add(json_array_get(keys, i)) || set.size() == 0) continue;
+    if (set.keys_.back().family != Family::secret) continue;
+    set.keys_.pop_back();
+    set.digests_.pop_back();
   }
   return set;
 }
@@ -167,6 +178,7 @@ Status KeySet::add(const json_t* jwk) {
   if (key->family == Family::none) return {};
   if (keys_.size() == kMaxKeys) return Error{"holds more than 64 keys"};
   keys_.push_back(std::move(*key));
+  digests_.push_back(digest_of_key(jwk));
   return {};
 }
 
@@ -230,11 +242,11 @@ KeySet::Verified KeySet::verify(const std::string& token) const {
   }
   const char* header_id = r_jws_get_header_str_value(made, "kid");
   const std::string id = header_id == nullptr ? "" : header_id;
-  const bool is_signed = std::any_of(keys_.begin(), keys_.end(), [&](const Key& key) {
+  const auto signer = std::ranges::find_if(keys_, [&](const Key& key) {
     return key.fits(algorithm, id) &&
            r_jws_verify_signature(made, key.jwk.get(), kNoRequests) == RHN_OK;
   });
-  if (!is_signed) {
+  if (signer == keys_.end()) {
     const bool has_key = !id.empty() && std::any_of(keys_.begin(), keys_.end(),
                                                     [&id](const Key& key) { return key.id == id; });
     return {has_key ? ServiceResult::deny : ServiceResult::ignore,
@@ -242,7 +254,8 @@ KeySet::Verified KeySet::verify(const std::string& token) const {
   }
   std::size_t size = 0;
   const auto* payload = reinterpret_cast<const char*>(r_jws_get_payload(made, &size));
-  return {ServiceResult::allow, "", std::string(std::string_view(payload, size))};
+  return {ServiceResult::allow, "", std::string(std::string_view(payload, size)),
+          digests_[signer - keys_.begin()]};
 }
 
 }  // namespace skald::auth

@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,6 +16,8 @@
 #include "mqtt/auth/login_answer.h"
 
 namespace skald::auth {
+
+using KeyDigests = std::vector<std::uint64_t>;
 
 class KeySet {
  public:
@@ -42,9 +45,12 @@ class KeySet {
     ServiceResult result = ServiceResult::deny;
     const char* why = "";  // a literal for the log
     std::string payload{};
+    std::uint64_t key = 0;  // the digest of the key that has signed it
   };
   Verified verify(const std::string& token) const;
   std::size_t size() const;
+  /// One for each key, whatever its format and name. Any thread may read them.
+  const KeyDigests& digests() const { return digests_; }
 
  private:
   struct Key;
@@ -55,6 +61,7 @@ class KeySet {
   Status add_secret(std::string_view secret);
 
   std::vector<Key> keys_;
+  KeyDigests digests_;  // in the order of keys_
 };
 
 }  // namespace skald::auth

@@ -44,9 +44,9 @@ class Loader {
 
   void tokens(const config::AuthOptions& auth, const config::AdminOptions& admin) {
     if (!auth.token_file.empty() || !auth.token_jwks_url.empty())
-      source.tokens =
-          token_rules("[auth] token_file", auth.token_file,
-                      {auth.token_issuer, auth.token_audience, auth.token_user, auth.token_tenant});
+      source.tokens = token_rules("[auth] token_file", auth.token_file,
+                                  {auth.token_issuer, auth.token_audience, auth.token_user,
+                                   auth.token_tenant, !auth.token_jwks_url.empty()});
     if (!admin.login_issuer.empty())
       source.operator_tokens = token_rules(
           "[admin] login_key_file", admin.login_key_file,

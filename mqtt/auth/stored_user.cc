@@ -90,8 +90,13 @@ std::string fingerprint_of_access_token(std::string_view token) {
   return kOfAccessToken + digest_of(token);
 }
 
+std::string confined_fingerprint(std::string_view fingerprint, std::string_view tenant) {
+  return std::string(fingerprint).append("/").append(tenant);
+}
+
 std::string_view certificate_in(std::string_view fingerprint) {
-  return fingerprint.starts_with(kOfCertificate) ? fingerprint.substr(1) : std::string_view();
+  return fingerprint.starts_with(kOfCertificate) ? fingerprint.substr(1, 2 * SHA256_DIGEST_LENGTH)
+                                                 : std::string_view();
 }
 
 std::string digest_of(std::string_view secret) {

@@ -84,6 +84,9 @@ void replace_user(const records::Table& table, const std::string& key, std::stri
 /// StoredUser::fingerprint for a certificate in PEM, or for its SHA-256 in hexadecimal.
 Result<std::string> fingerprint_of_certificate(std::string_view text);
 std::string fingerprint_of_access_token(std::string_view token);
+/// The form of a fingerprint that counts only on the listeners of this tenant (level 4). A
+/// certificate is public, so a tenant's token must not claim it for the listeners that all share.
+std::string confined_fingerprint(std::string_view fingerprint, std::string_view tenant);
 /// The SHA-256 in hexadecimal, if the fingerprint is that of a certificate.
 std::string_view certificate_in(std::string_view fingerprint);
 

@@ -22,10 +22,11 @@ class TokenRules {
     std::string audience{};  // the audience (`aud`) that tokens must name; empty: not checked
     std::string user_claim = "sub";
     std::string tenant_claim = "tenant";
+    bool fetches_keys = false;  // further keys come from a URL
   };
 
   /// `keys` come from `auth.token_file`, and may be empty.
-  TokenRules(KeySet keys, Options options) : keys_(std::move(keys)), options_(std::move(options)) {}
+  TokenRules(KeySet keys, Options options);
 
   /// True if a password is probably meant as a token.
   static bool looks_like_token(std::string_view password);
@@ -36,12 +37,17 @@ class TokenRules {
   /// Verifies the token and reads its claims. The result is `ignore` if the token's key is neither
   /// among the configured keys nor among `fetched`. `now_ms` is wall-clock time.
   LoginAnswer check(const std::string& token, const KeySet& fetched, std::uint64_t now_ms) const;
+  /// Why a token that was valid is so no longer: a literal, or null. `fetched` is empty if those
+  /// keys are not known, and then no key counts as withdrawn. Any thread may call it.
+  const char* why_untrusted(const TokenOrigin& token, const KeyDigests& fetched) const;
 
  private:
-  LoginAnswer read(std::string_view payload, std::uint64_t now_ms) const;
+  const char* why_foreign(const TokenOrigin& token) const;
+  LoginAnswer read(const KeySet::Verified& verified, std::uint64_t now_ms) const;
 
   KeySet keys_;
   Options options_;
+  std::uint64_t issuer_, audience_;  // the digests of those options
 };
 using TokenRulesRef = std::shared_ptr<const TokenRules>;
 

@@ -103,6 +103,9 @@ void Broker::on_sys(const SysUpdate& update) { self_->sys.update(update); }
 void Broker::on_rules(const auth::DirectoryRef& users, const config::Options& options) {
   self_->rules.reload(users, options);
 }
+void Broker::on_issuer_keys(const std::vector<std::uint64_t>& keys) {
+  self_->rules.take_issuer_keys(keys);
+}
 FileEdits& Broker::file_edits() { return self_->edits; }
 void Broker::tick(std::uint64_t now_us) { self_->rounds.tick(now_us); }
 std::uint64_t Broker::tick_period_ms() const { return self_->idle_mode.tick_period_ms(); }

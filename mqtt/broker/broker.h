@@ -111,6 +111,9 @@ class Broker {
   /// After a reload, closes clients that are no longer known, and applies the new rules to the
   /// others at once.
   void on_rules(const auth::DirectoryRef& users, const config::Options& options);
+  /// Takes auth::KeySet::digests() of the keys at `auth.token_jwks_url`, and closes the clients of
+  /// withdrawn ones. Call it before on_login_verdict() for a token of a new key.
+  void on_issuer_keys(const std::vector<std::uint64_t>& keys);
   FileEdits& file_edits();
 
   /// Call this every tick_period_ms(). `now_us` comes from a monotonic clock.

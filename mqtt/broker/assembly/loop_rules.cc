@@ -1,5 +1,6 @@
 #include "mqtt/broker/assembly/loop_rules.h"
 
+#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -11,8 +12,6 @@
 
 namespace skald::broker {
 
-using codec::ReasonCode;
-using session::End;
 using session::Session;
 
 LoopRules::LoopRules(BrokerParts& parts) : parts_(parts) {
@@ -43,7 +42,7 @@ void LoopRules::reload(const auth::DirectoryRef& users, const config::Options& o
   set_users(users->with(loop_.authority.directory().records()));
   take_options(options);
   for (Connection* connection : parts_.connections.all()) {
-    if (connection->close_if_revoked() || !connection->identity() || connection->closed) continue;
+    if (!connection->identity() || connection->closed) continue;
     loop_.rights.take(*connection);
     Session& session = connection->session();
     if (session.state() != Session::State::connected) continue;
@@ -51,6 +50,7 @@ void LoopRules::reload(const auth::DirectoryRef& users, const config::Options& o
     parts_.tenant_limits.renew(session);
     parts_.attachments.limits_changed(*connection, before);
   }
+  has_news_ = true;
   review_clients();
   for (Connection* connection : parts_.connections.all()) {
     if (connection->identity() && !connection->closed) connection->rights_known();
@@ -65,9 +65,9 @@ void LoopRules::take_records() {
   // Recheck the connected clients after any change other than adding users. If clients can log in
   // without being listed (by certificate, token or HTTP service), always recheck: a client may
   // already be connected under the name of a new user.
-  review_due_ |= (before.admits_unlisted() &&
-                  records::version_of(*table) != records::version_of(*before.records())) ||
-                 records::revision_of(*table) != records::revision_of(*before.records());
+  has_news_ |= (before.admits_unlisted() &&
+                records::version_of(*table) != records::version_of(*before.records())) ||
+               records::revision_of(*table) != records::revision_of(*before.records());
   set_users(before.with(table));
   parts_.declared.follow_sinks();
   forget_ended_tenants(*table);
@@ -89,21 +89,30 @@ void LoopRules::forget_ended_tenants(const records::Table& table) {
   loop_.rights.denials().forget(is_gone);
 }
 
-/// Closes the clients that have lost their access, and updates the rights of the others.
+void LoopRules::take_issuer_keys(auth::KeyDigests keys) {
+  loop_.authority.set_issuer_keys(std::move(keys));
+  has_news_ = true;
+}
+
+/// Closes the clients that have lost their access, and updates the rights of the others. A pass
+/// walks backwards, like Sweep. It is never begun again before its end, because frequent changes
+/// would then keep it from the last clients.
 void LoopRules::review_clients() {
-  review_due_ = false;
-  for (Connection* connection : parts_.connections.all()) {
-    if (!connection->identity() || connection->closed || connection->close_if_barred()) continue;
-    const bool welcome = connection->identity()->user.empty() &&
-                         connection->peer().anonymous != config::Anonymous::standard;
-    if (!welcome && loop_.authority.directory().is_stale(*connection->identity(),
-                                                         connection->peer().loopback)) {
-      connection->close(ReasonCode::not_authorized, End::not_authorized, "the user has changed");
-      continue;
-    }
-    connection->review_expiry();
-    connection->session().set_restricted(loop_.rights.restricts(*connection));
-    parts_.sources.review(*connection);
+  constexpr std::size_t kClientsAtOnce = 128;  // each may cost the check of a certificate's chain
+  Connections& connections = parts_.connections;
+  const bool has_news = std::exchange(has_news_, false);
+  review_due_ |= has_news;
+  if (unreviewed_ == 0 && std::exchange(review_due_, false)) unreviewed_ = connections.size();
+  // Until its turn, check each message of a client, so that new rights hold at once.
+  for (std::size_t i = 0; has_news && i < connections.size(); ++i) {
+    if (connections.at(i).identity()) connections.at(i).session().set_restricted(true);
+  }
+  unreviewed_ = std::min(unreviewed_, connections.size());
+  for (std::size_t left = std::min(unreviewed_, kClientsAtOnce); left > 0; --left) {
+    Connection& connection = connections.at(--unreviewed_);
+    if (!connection.identity() || connection.closed || connection.close_if_barred()) continue;
+    connection.session().set_restricted(loop_.rights.restricts(connection));
+    parts_.sources.review(connection);
   }
 }
 

@@ -19,11 +19,16 @@ class LoopRules {
   /// See Broker::on_rules().
   void reload(const auth::DirectoryRef& users, const config::Options& options);
   /// Loads the newest users, roles and bans that operators have stored. Clients that have lost
-  /// their access are closed by review_if_due(), at the end of the round.
+  /// their access are closed by review_some(), from the end of the round on.
   void take_records();
-  void review_if_due() {
-    if (review_due_) review_clients();
+  /// See Broker::on_issuer_keys().
+  void take_issuer_keys(auth::KeyDigests keys);
+  /// Judges the next clients, if anything has changed. Call it at the end of each round.
+  void review_some() {
+    if (is_reviewing()) review_clients();
   }
+  /// While this is true, the next round should follow at once.
+  bool is_reviewing() const { return has_news_ || review_due_ || unreviewed_ > 0; }
   /// See Broker::explain().
   auth::Explanation explain(const auth::IdentityRef& identity, auth::Action action,
                             const std::string& client_id, std::string topic);
@@ -37,7 +42,9 @@ class LoopRules {
   BrokerParts& parts_;
   LoopState& loop_ = parts_.loop;
   std::uint64_t records_version_ = 0;
-  bool review_due_ = false;
+  bool has_news_ = false;       // something has changed since the last step
+  bool review_due_ = false;     // since the beginning of the last pass
+  std::size_t unreviewed_ = 0;  // the connections below this position remain in that pass
 };
 
 }  // namespace skald::broker

@@ -87,7 +87,7 @@ void Rounds::tick_lease() {
 
 std::uint64_t Rounds::end(std::uint64_t now_us, std::uint64_t node_us) {
   if (parts_.idle_mode.take_owed_tick()) tick(now_us);
-  rules_.review_if_due();
+  rules_.review_some();
   if (parts_.edits.go_on()) parts_.idle_mode.end();
   parts_.attachments.follow_writes();
   parts_.inserts.send_slices();
@@ -123,7 +123,8 @@ std::uint64_t Rounds::end(std::uint64_t now_us, std::uint64_t node_us) {
   };
   const std::uint64_t us =
       std::min({due_us(loop_.commits.holds(), commit_us), due_us(parts_.nodes.holds(), delivery_us),
-                due_us(parts_.attachments.awaits_writes(), EarlierWrites::kLookUs)});
+                due_us(parts_.attachments.awaits_writes(), EarlierWrites::kLookUs),
+                due_us(rules_.is_reviewing(), 0)});
   return us == UINT64_MAX ? 0 : us;
 }
 

@@ -51,8 +51,8 @@ class ClientTransport {
   virtual void introduce(Peer&, std::optional<std::string>&) {}
   /// The certificate that the client has shown, if any.
   virtual std::optional<ClientCertificate> certificate() const { return std::nullopt; }
-  /// True if the client's certificate has been revoked since the handshake.
-  virtual bool is_revoked() const { return false; }
+  /// Why the client's certificate is no longer trusted since the handshake: a literal, or null.
+  virtual const char* why_untrusted() { return nullptr; }
   /// The reason for which the transport aborted the connection; empty if the connection just broke.
   virtual const char* failure() const { return ""; }
   /// True if the client has closed its side and no bytes are left to read.

@@ -441,12 +441,6 @@ void Connection::displace() {
   connections().mark_closed(*this);
 }
 
-bool Connection::close_if_revoked() {
-  if (!is_open() || closed || !transport_.is_revoked()) return false;
-  close(codec::ReasonCode::not_authorized, End::not_authorized, "its certificate is revoked");
-  return true;
-}
-
 /// After the end of the session, sends the last bytes, and gives the client time to read the
 /// reason, if one was sent.
 void Connection::linger() {

@@ -115,13 +115,10 @@ class Connection : public LoopClient, public TimingWheel::Timer {
   /// True if the peer closed before it sent a byte of MQTT, as the health check of a load balancer
   /// does.
   bool was_probe() const { return was_probe_; }
-  /// Closes the connection and returns true if the client's certificate has been revoked.
-  bool close_if_revoked();
-  /// Closes the connection and returns true if operators have banned or disabled the client. Before
-  /// the login, only its address is checked.
+  /// Judges the client by the present certificate authorities, bans, users and keys: before its
+  /// login, after it, and after each change of those. Closes the connection and returns true if one
+  /// of them refuses it. If its credential has become the user's old one, it ends with that.
   bool close_if_barred();
-  /// Lets the connection end with its credential, if that has become the user's old one.
-  void review_expiry();
   /// True if input is buffered: part of a packet, or whole packets that have to wait.
   bool has_input() const { return !input_.empty(); }
   std::optional<ClientCertificate> certificate() const { return transport_.certificate(); }

@@ -50,7 +50,7 @@ void Connection::on_connect() {
 
 void Connection::log_in() {
   if (peer_.own) return on_verdict({.reason = codec::ReasonCode::success, .identity = peer_.own});
-  auth::Origin origin{.address = {}, .anonymous = peer_.anonymous};
+  auth::Origin origin{.address = {}, .anonymous = peer_.anonymous, .tenant = peer_.only_tenant()};
   transport_.introduce(peer_, origin.certified_user);
   origin.address = peer_.address;
   origin.loopback = peer_.loopback;
@@ -61,7 +61,6 @@ void Connection::log_in() {
   if (host_.parts.drain.is_on()) {
     return refuse(codec::ReasonCode::use_another_server, End::server_busy, host_.parts.drain.why());
   }
-  if (close_if_revoked()) return;  // a reload may have revoked the certificate during the handshake
   // Load the newest users and bans. This must come after the serve lease was checked, because only
   // a valid lease guarantees that this node's copy is up to date.
   host_.new_burst();
@@ -90,19 +89,19 @@ bool Connection::close_if_barred() {
           is_new ? End::not_authorized : End::administrative, "banned");
     return true;
   }
-  const char* const why = who ? users.why_barred(*who, client_id()) : nullptr;
-  if (why != nullptr) close(codec::ReasonCode::not_authorized, End::not_authorized, why);
-  return why != nullptr;
-}
-
-void Connection::review_expiry() {
-  const std::uint64_t credential = identity()->credential;
-  if (credential == auth::kByToken || credential == auth::kByService) return;
-  const std::uint64_t until_ms =
-      loop().authority.directory().valid_until_ms(*identity()).value_or(kNever);
+  const char* why = transport_.why_untrusted();
+  if (why == nullptr && who) why = loop().authority.why_barred(*who, client_id(), peer_);
+  if (why != nullptr) {
+    close(codec::ReasonCode::not_authorized, End::not_authorized, why);
+    return true;
+  }
+  if (!who || who->credential == auth::kByToken || who->credential == auth::kByService)
+    return false;
+  const std::uint64_t until_ms = users.valid_until_ms(*who).value_or(kNever);
   if (std::exchange(expires_ms_, until_ms) != until_ms && phase_ == Phase::open &&
       session_.state() == Session::State::connected)
-    connections().wheel().add(*this, loop().now_ms);
+    connections().wheel().add(*this, now_ms);
+  return false;
 }
 
 void Connection::forget_question() {
@@ -123,12 +122,10 @@ void Connection::on_verdict(const auth::ConnectVerdict& verdict) {
     return;
   }
   if (exchange_) exchange_->answer = verdict.data;
-  access_.identity = auth::with_listener_role(verdict.identity, peer_.default_role);
+  access_.identity = auth::with_listener_role(verdict.identity, peer_.default_role());
   access_.rights = nullptr;  // drop the rights of an earlier try
+  expires_ms_ = verdict.lasts_ms != 0 ? loop().now_ms + verdict.lasts_ms : kNever;
   if (close_if_barred()) return;
-  expires_ms_ = verdict.lasts_ms != 0
-                    ? loop().now_ms + verdict.lasts_ms
-                    : loop().authority.directory().valid_until_ms(*identity()).value_or(kNever);
   if (expires_ms_ <= loop().now_ms)
     return refuse(codec::ReasonCode::bad_user_name_or_password, End::bad_credentials,
                   "the time of --keep-old is over");
@@ -232,7 +229,7 @@ void Connection::on_authenticated(const auth::ConnectVerdict& verdict) {
           "authenticated again as another user");
     return;
   }
-  access_.identity = auth::with_listener_role(verdict.identity, peer_.default_role);
+  access_.identity = auth::with_listener_role(verdict.identity, peer_.default_role());
   session_.authenticate(codec::ReasonCode::success, auth::kScram, verdict.data);
   loop().dispatch.mark_dirty(session_);
 }

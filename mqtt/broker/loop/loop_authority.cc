@@ -163,6 +163,17 @@ void LoopAuthority::hand_to_authenticator(auth::Login login, const auth::Identit
   loop_.ready.logins.push_back(std::move(login));
 }
 
+const char* LoopAuthority::why_barred(const auth::Identity& who, std::string_view client_id,
+                                      const Peer& peer) const {
+  if (!peer.only_tenant().empty() && peer.only_tenant() != who.tenant)
+    return "the listener is for another tenant";
+  if (const char* why = directory().why_barred(who, client_id)) return why;
+  const bool is_welcome = who.user.empty() && peer.anonymous != config::Anonymous::standard;
+  if (!is_welcome && directory().is_stale(who, peer.loopback)) return "the user has changed";
+  const auth::TokenRulesRef& tokens = directory().tokens();
+  return who.token && tokens ? tokens->why_untrusted(*who.token, issuer_keys_) : nullptr;
+}
+
 bool LoopAuthority::must_end_old_credential(const auth::Identity& identity) {
   constexpr std::size_t kRenewedMax = 256;
   const auto user = directory().stored_user(identity.tenant, identity.user);

@@ -19,6 +19,7 @@
 #include "mqtt/broker/interface/messages.h"
 #include "mqtt/broker/interface/ready.h"
 #include "mqtt/broker/loop/loop_stats.h"
+#include "mqtt/broker/loop/peer.h"
 
 namespace skald::broker {
 
@@ -47,6 +48,11 @@ class LoopAuthority final : public auth::Authority {
   /// old one. Let the client wait for that, because otherwise a crash could leave it valid.
   bool must_end_old_credential(const auth::Identity& identity);
   void tick();
+  /// Why a client that has logged in as `who` may not be connected now: a literal, or null. It asks
+  /// no outside service, so a login stays valid unless it is known to be taken away.
+  const char* why_barred(const auth::Identity& who, std::string_view client_id,
+                         const Peer& peer) const;
+  void set_issuer_keys(auth::KeyDigests keys) { issuer_keys_ = std::move(keys); }
 
   void set_directory(auth::DirectoryRef directory) { directory_ = std::move(directory); }
   const auth::Directory& directory() const { return *directory_; }
@@ -79,6 +85,7 @@ class LoopAuthority final : public auth::Authority {
 
   const Loop loop_;
   auth::DirectoryRef directory_;
+  auth::KeyDigests issuer_keys_;  // at `auth.token_jwks_url`; empty: not known
   auth::ScramLibrary scram_;
   absl::flat_hash_map<std::uint64_t, Waiting> waiting_;
   // The records that wait for that tick, by key: at most 256. Other clients try again.

@@ -23,7 +23,7 @@ struct Peer {
   // The listener's rule for clients that send no credentials.
   config::Anonymous anonymous = config::Anonymous::standard;
   auth::LoginDialect dialect{};
-  std::string_view default_role{};  // the listener's; its options last as long as the node
+  const config::Listener* listener = nullptr;  // lasts as long as the node; may be null
   /// The identity of a client that the node itself runs, such as a bridge; it needs no login. Null
   /// for a network client.
   auth::IdentityRef own{};
@@ -33,6 +33,18 @@ struct Peer {
   /// The connection's serial number, less than 2^56. It increases with each connection of the node,
   /// across all loops and restarts.
   std::uint64_t number = 0;
+
+  /// Takes the rules of the listener that has accepted the connection.
+  void set_listener(const config::Listener& options) {
+    listener = &options;
+    anonymous = options.anonymous;
+    dialect = auth::LoginDialect::of(options);
+  }
+  std::string_view default_role() const {
+    return listener ? listener->default_role : std::string_view();
+  }
+  /// The only tenant that the client may belong to; empty: any.
+  std::string_view only_tenant() const { return listener ? listener->tenant : std::string_view(); }
 };
 
 }  // namespace skald::broker

@@ -66,9 +66,7 @@ void Client::choose_listener(Words& words) {
       std::ranges::find_if(all, [&](auto& one) { return !port || one.port == *port; });
   if (listener == all.end()) throw ScriptError("no listener has that port");
   peer_.local_port = listener->port;
-  peer_.anonymous = listener->anonymous;
-  peer_.dialect = auth::LoginDialect::of(*listener);
-  peer_.default_role = listener->default_role;
+  peer_.set_listener(*listener);
 }
 
 codec::Connect Client::connect_of(Words& words) {

@@ -69,7 +69,7 @@ def test_a_reload_brings_new_keys():
         before = broker.user("", "before", password=token(sub="bob"))
         other = "another secret of more than 32 bytes"
         broker.reload("", secret=other)
-        quiet(before)  # it stays until its token ends
+        before.expect_end(NOT_AUTHORIZED)
         quiet(broker.user("", "after", password=token(other, sub="bob")))
         broker.refused(NOT_AUTHORIZED, "", token(sub="bob"), 5, "late")
         broker.reload("", "token_file: .*: a secret must have 32 bytes at least", secret="short")
