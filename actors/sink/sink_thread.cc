@@ -157,11 +157,13 @@ void SinkThread::report() {
   for (const Notice& notice : core_.take_notices()) log_notice(notice);
   const sink::Stats& stats = core_.stats();
   const sink::Message* const blocking = core_.blocking();
-  host_->drops->add(config::tenant_of({.tenant = options_.tenant}), mqtt::Drop::without_fields,
+  const std::string tenant(config::tenant_of({.tenant = options_.tenant}));
+  if (is_here) core_.set_room(host_->budgets->room(tenant, tenant::Place::inboxes).share.memory);
+  host_->drops->add(tenant, mqtt::Drop::without_fields,
                     stats.without_fields - std::exchange(reported_drops_, stats.without_fields));
   host_->status->set(
       {.name = options_.name,
-       .tenant = std::string(config::tenant_of({.tenant = options_.tenant})),
+       .tenant = tenant,
        .type = std::string(config::kSinkTypes[static_cast<std::size_t>(options_.type)]),
        .state = is_here           ? core_.state()
                 : options_.paused ? "paused"

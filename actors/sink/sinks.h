@@ -13,6 +13,7 @@
 #include "config/base/result.h"
 #include "config/options.h"
 #include "mqtt/auth/identity.h"
+#include "mqtt/tenant/storage_budgets.h"
 
 namespace skald::actors {
 
@@ -26,6 +27,7 @@ struct SinkHost {
   /// Hands the socket to the node, which serves it as an MQTT connection of an own client.
   std::function<void(int fd, auth::IdentityRef identity)> serve;
   SharedDrops* drops = nullptr;
+  tenant::StorageBudgets* budgets = nullptr;
 };
 
 class Sinks {

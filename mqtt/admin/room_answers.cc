@@ -58,6 +58,7 @@ void add_holder_shares(RoomUsage& usage, const Node& node) {
                                                                   : tenant::kQueueMessage;
     one.used_percent = std::max({one.used_percent, used(one.bytes, room.disk),
                                  used(one.messages * each.memory, room.memory)});
+    if (one.kind == "births") one.used_percent = used(one.bytes, room.memory);
     if (one.kind != "session" || !limits_of) continue;
     const session::Limits limits = limits_of(one.tenant);
     one.used_percent = std::max({one.used_percent, percent_of(one.bytes, limits.max_queued_bytes),

@@ -3,6 +3,7 @@
 #include "config/base/fields.h"
 #include "config/base/release.h"
 #include "mqtt/sink/metric_reader.h"
+#include "mqtt/tenant/share.h"
 
 namespace skald::sink {
 namespace {
@@ -77,6 +78,11 @@ void Births::drop_stale_certificate(const std::string& key, const Birth& birth) 
 }
 
 void Births::replace(const std::string& key, Birth birth, Changes& changes) {
+  // At its share it only stops growing. So a rebirth of the same size displaces nothing.
+  const std::uint64_t most =
+      tenant::may_grow(bytes_, room_)
+          ? max_bytes_
+          : std::min(max_bytes_, std::max<std::uint64_t>(bytes_, kLeastShare));
   if (const auto old = births_.find(key); old != births_.end()) {
     if (birth.last.is_before(old->second.last)) {
       // It is a dead letter that returns, or the node's clock was set back. Unless the sender's
@@ -90,7 +96,7 @@ void Births::replace(const std::string& key, Birth birth, Changes& changes) {
   }
   changes.push_back({key, kBirthFormat.encode(kOldestLevel, birth)});
   insert(key, std::move(birth));
-  while (bytes_ > max_bytes_ && births_.size() > 1) {
+  while (bytes_ > most && births_.size() > 1) {
     changes.push_back({*by_use_.front()});
     forget(births_.find(changes.back().key));
   }

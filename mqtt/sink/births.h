@@ -4,8 +4,8 @@
 // A dead letter may come back after later births, and a retained certificate may be ahead of a sink
 // that lags. So each birth has the time from which it holds, and explains no earlier message.
 //
-// Bound: at its limit it forgets the birth that was used longest ago. The same limit applies to
-// certificates, and further ones are ignored.
+// Bound: at its limit, or at its share of the tenant's memory, it forgets the birth that was used
+// longest ago. The same limit applies to certificates, and further ones are ignored.
 #pragma once
 
 #include <cstdint>
@@ -24,6 +24,8 @@ namespace skald::sink {
 class Births {
  public:
   static constexpr std::uint64_t kMaxBytes = 64 << 20;
+  /// The least share, so that a full tenant does not cost an ordinary plant its births.
+  static constexpr std::uint64_t kLeastShare = 1 << 20;
 
   using Changes = std::vector<queue::PutState>;
 
@@ -39,6 +41,8 @@ class Births {
   /// Takes the next birth or data, and adds the `changes` that it makes to the stored state.
   /// Returns the names that explain data, which last until the next call; or null.
   const MetricNames* take(const SparkplugTopic& topic, const Row& message, Changes& changes);
+  /// Tells how much memory the tenant may still add (mqtt/tenant/share.h).
+  void set_room(std::uint64_t bytes) { room_ = bytes; }
   std::size_t bytes() const { return bytes_ + certificate_bytes_; }
 
  private:
@@ -69,6 +73,7 @@ class Births {
   void forget(ByKey::iterator at);
 
   const std::uint64_t max_bytes_;
+  std::uint64_t room_ = UINT64_MAX;
   ByKey births_;
   std::list<const std::string*> by_use_;  // the keys of births_; the last was used last
   std::size_t bytes_ = 0;

@@ -103,6 +103,7 @@ void Sink::shape(std::unique_ptr<Message> message, std::uint64_t now_ms) {
     return refuse(*message, refusal, now_ms);
   }
   const std::optional<SparkplugTopic> topic = topic_of_metrics(*message);
+  if (topic) births_->set_room(room_);
   const MetricNames* const birth = topic ? births_->take(*topic, *message) : nullptr;
   if (const Status shaped = shaper_->shape(*message, birth); !shaped) {
     refusal.why = options_.select.empty() ? "it cannot be encoded" : "`select` fails for it";

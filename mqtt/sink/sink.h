@@ -94,6 +94,8 @@ class Sink {
   /// "starting", "running" or "failing".
   const char* state() const;
   const Stats& stats() const { return stats_; }
+  /// See Births::set_room().
+  void set_room(std::uint64_t bytes) { room_ = bytes; }
   std::size_t birth_bytes() const { return births_ ? births_->bytes() : 0; }
   std::vector<Notice> take_notices() { return std::exchange(notices_, {}); }
 
@@ -112,6 +114,7 @@ class Sink {
   Batcher batcher_;
   Outcome last_failure_;
   client::Client client_{"the sink"};
+  std::uint64_t room_ = UINT64_MAX;
   std::optional<StoredBirths> births_;  // from the first Sparkplug message of a connection on
   std::deque<std::unique_ptr<Message>> unshaped_;  // the messages that came while births_ loaded
   bool is_connected_ = false;

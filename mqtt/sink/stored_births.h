@@ -31,6 +31,7 @@ class StoredBirths {
   const MetricNames* take(const SparkplugTopic& topic, const Message& message);
   /// Sends the ack of any message, as soon as the invariant allows it.
   void acknowledge(const codec::Ack& ack);
+  void set_room(std::uint64_t bytes) { births_.set_room(bytes); }
   std::size_t bytes() const { return births_.bytes(); }
 
  private:

@@ -37,9 +37,10 @@ struct ShareInfo {
   SKALD_RECORD(budget, tenant, node, unit, held, share, full, full_in_s, counts)
 };
 
-/// A persistent session, a queue or the partition of a stream that has messages.
+/// A persistent session, a queue or the partition of a stream that has messages; or the Sparkplug
+/// births in the queue of a sink.
 struct HolderInfo {
-  std::string kind;  ///< "session", "queue" or "stream"
+  std::string kind;  ///< "session", "queue", "stream" or "births"
   std::string tenant;
   std::string name;
   std::uint64_t messages = 0;

@@ -273,8 +273,13 @@ Part part(host::Store& store, const ShowRoute& question, const std::string& resu
 Part holding_queues(host::Store& store, const ShowUsage& question, const std::string& resume) {
   RoomUsage found;
   std::string next = each_queue(store, resume, [&](const LedQueue& one) {
-    if (!question.includes(*one.tenant) || one.state->backlog().segments().present() == 0) return;
+    const bool has_messages = one.state->backlog().segments().present() > 0;
+    const std::uint64_t births = one.state->state().bytes();
+    if (!question.includes(*one.tenant) || (!has_messages && births == 0)) return;
     const QueueInfo info = describe_queue(store, one);
+    if (births > 0)
+      found.holders.push_back({"births", info.tenant, info.name, 0, births, info.consumers > 0});
+    if (!has_messages) return;
     found.holders.push_back({"queue", info.tenant, info.name, info.waiting + info.claimed,
                              info.bytes, info.consumers > 0,
                              info.max_bytes == 0 ? 0 : percent_of(info.bytes, info.max_bytes)});

@@ -163,6 +163,23 @@ BOOST_FIXTURE_TEST_CASE(births_hold_no_values_and_the_unused_ones_go_at_the_limi
   BOOST_TEST(rows("NDATA/0", by_alias()) == "no birth");
 }
 
+BOOST_AUTO_TEST_CASE(births_stop_growing_at_their_share_of_the_tenants_memory) {
+  constexpr std::uint64_t kMiB = 1 << 20;
+  for (const std::uint64_t room : {5 * kMiB, std::uint64_t{0}}) {
+    Births births(UINT64_MAX);
+    Births::Changes changes;
+    const std::string payload = named(std::string(1000, 'x'));
+    for (std::uint64_t n = 0; n < 8000; ++n) {
+      births.set_room(room - std::min<std::uint64_t>(room, births.bytes()));
+      const std::string topic = "spBv1.0/g/NBIRTH/" + std::to_string(n);
+      births.take(*SparkplugTopic::parse(topic), Row{{"", kNowMs + n}, topic, payload}, changes);
+    }
+    const std::uint64_t share = std::max(room / 5 * 4, Births::kLeastShare);
+    BOOST_TEST(births.bytes() > share - 10'000);
+    BOOST_TEST(births.bytes() < share + 10'000);
+  }
+}
+
 BOOST_FIXTURE_TEST_CASE(large_and_compressed_payloads_pass_within_limits, Plant) {
   const auto compressed = [](const std::string& plain) {
     std::string body(plain.size() + 100, 0);
