@@ -355,21 +355,38 @@ void assign(Header& header, Backlog& backlog, Consumers& consumers, Served serve
 
 void assign_due(Header& header, Backlog& backlog, Consumers& consumers, std::uint64_t now_ms) {
   Segments& segments = backlog.segments();
-  const auto next_again = [&backlog] {
-    return backlog.returned().empty() ? backlog.due_order().next() : *backlog.returned().begin();
+  std::array<std::size_t, 256> by_topic{};  // claims
+  std::size_t room = kMaxBlockMessages;
+  // A topic leaves a quarter of the free claims to others, because its receivers may be slow.
+  const auto has_room = [&](unsigned topic) { return by_topic[topic] < 3 * room; };
+  const auto next_again = [&] {
+    return backlog.returned().empty() ? backlog.due_order().next(has_room)
+                                      : *backlog.returned().begin();
   };
   if (next_again() == kNoOffset && segments.next_sweep_ms() > now_ms) return;
   Consumer& consumer = own_consumer(header, consumers, Stage::releases);
-  const auto room = [&consumer] { return consumer.credit - consumer.claims.size(); };
-  for (Offset offset = next_again(); room() > 0 && offset != kNoOffset; offset = next_again()) {
+  const auto count = [&](Offset offset) {
+    ++by_topic[DueOrder::topic_of(segments.place_of(offset))];
+    room = consumer.credit - consumer.claims.size();
+  };
+  for (const Claim& claim : consumer.claims) count(claim.offset);
+  for (Offset offset = next_again(); room > 0 && offset != kNoOffset; offset = next_again()) {
     backlog.take(offset);
     add_claim(header, consumer, offset);
+    count(offset);
   }
   // Messages that are cancelled or set aside take no room, so count the steps, too.
   for (std::size_t steps = 0;
-       steps < consumer.credit && room() > 0 && segments.next_sweep_ms() <= now_ms; ++steps) {
-    for (const Offset offset : segments.take_due(room()))
-      backlog.fell_due(offset) ? add_claim(header, consumer, offset) : void(++steps);
+       steps < consumer.credit && room > 0 && segments.next_sweep_ms() <= now_ms; ++steps) {
+    for (const Offset offset : segments.take_due(room)) {
+      const DueOrder::Place place = segments.place_of(offset);
+      if (backlog.fell_due(offset, place == 0 || has_room(DueOrder::topic_of(place)))) {
+        add_claim(header, consumer, offset);
+        count(offset);
+      } else {
+        ++steps;
+      }
+    }
   }
 }
 

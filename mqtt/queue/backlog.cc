@@ -34,8 +34,8 @@ std::vector<Offset> Backlog::first_waiting(std::size_t count, Offset from) const
   return found;
 }
 
-bool Backlog::fell_due(Offset offset) {
-  const bool waits = due_order_.is_behind(segments_.place_of(offset));
+bool Backlog::fell_due(Offset offset, bool has_room) {
+  const bool waits = !has_room || due_order_.is_behind(segments_.place_of(offset));
   line_up(offset, waits);
   if (!waits) return true;
   give_back(offset);

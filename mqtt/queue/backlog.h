@@ -51,8 +51,8 @@ class Backlog {
   /// may update.
   Returned& give_back(Offset offset);
   /// Takes a delayed message that Segments::take_due() has returned. Returns false if it must not
-  /// be claimed yet, and is set aside until its turn.
-  bool fell_due(Offset offset);
+  /// be claimed yet, for its line or because `has_room` is false, and is set aside until its turn.
+  bool fell_due(Offset offset, bool has_room);
   /// Parks a claimed or returned message.
   void park(Offset offset);
   /// Requires: the message is returned.

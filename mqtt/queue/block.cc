@@ -1,6 +1,7 @@
 #include "mqtt/queue/block.h"
 
 #include <algorithm>
+#include <map>
 
 #include "mqtt/presence_guards.h"
 #include "mqtt/publication_codec.h"
@@ -71,9 +72,16 @@ Claims BlockReader::claims(const Queue& queue, const ConsumerId& id, std::uint64
   if (!queue.header().route.filter.empty() && claims.topics.empty() && !consumer.member.by_name)
     claims.topics = topic::topics_of(queue.id());
   auto next = std::ranges::lower_bound(open, from, {}, &Claim::number);
-  for (; next != open.end() && claims.messages.size() < kClaimsBytes; ++next) {
+  // The delayed messages of one topic have kClaimsBytes of their own, because they may wait long.
+  std::map<unsigned, std::size_t> by_topic;
+  std::size_t largest = 0;
+  for (; next != open.end() && claims.messages.size() - largest < kClaimsBytes; ++next) {
+    const DueOrder::Place place = queue.backlog().segments().place_of(next->offset);
+    std::size_t* const of_topic = queue.delays() ? &by_topic[DueOrder::topic_of(place)] : nullptr;
+    if (of_topic != nullptr && *of_topic >= kClaimsBytes) continue;
     const std::string_view bytes = message(queue, next->offset);
     if (bytes.empty()) break;
+    if (of_topic != nullptr) largest = std::max(largest, *of_topic += bytes.size());
     claims.numbers.push_back(next->number);
     claims.messages.append(bytes);
     // A sink would pass the number of tries on to its target, as a property of the message.

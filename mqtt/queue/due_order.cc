@@ -20,17 +20,22 @@ bool DueOrder::is_behind(Place place) const {
   return first != all_.end() && first->first < place;
 }
 
-Offset DueOrder::next() const {
-  return ready_.empty() ? kNoOffset : waiting_.lower_bound({*ready_.begin(), 0})->second;
+Offset DueOrder::next(absl::FunctionRef<bool(unsigned)> has_room) const {
+  auto at = ready_.begin();
+  while (at != ready_.end() && !has_room(std::get<0>(*at)))
+    at = ready_.lower_bound({std::get<0>(*at) + 1, 0, 0});
+  return at == ready_.end() ? kNoOffset : std::get<2>(*at);
 }
 
 void DueOrder::review(Place line) {
-  const auto first = waiting_.lower_bound({line, 0});
-  if (first != waiting_.end() && start_of(first->first) == line && !is_behind(first->first)) {
-    ready_.insert(line);
-  } else {
-    ready_.erase(line);
+  if (const auto old = ready_of_.find(line); old != ready_of_.end()) {
+    ready_.erase(old->second);
+    ready_of_.erase(old);
   }
+  const auto first = waiting_.lower_bound({line, 0});
+  if (first == waiting_.end() || start_of(first->first) != line || is_behind(first->first)) return;
+  ready_.insert(
+      ready_of_[line] = {topic_of(line), static_cast<std::uint32_t>(first->first), first->second});
 }
 
 }  // namespace skald::queue

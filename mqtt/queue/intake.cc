@@ -13,10 +13,15 @@ bool is_valid(const Append& append) {
 }
 
 Intake take_in(const Append& append, Intake::Room room, RecentNumbers& recent,
-               const std::string& recent_prefix, std::uint64_t now_ms) {
+               const std::string& recent_prefix, std::uint64_t now_ms, const ByAuthor& held) {
   Intake intake;
   intake.heads.reserve(append.heads.size());
   intake.block.reserve(append.block.size());
+  ByAuthor taken;
+  const auto is_over_limit = [&](const Append::Head& head) {
+    const auto found = held.find(head.author);
+    return (found == held.end() ? 0 : found->second) + taken[head.author] >= head.most;
+  };
   auto next_once = append.once.begin();
   std::size_t at = 0;
   for (std::uint32_t i = 0; i < append.heads.size(); at += append.heads[i++].bytes) {
@@ -27,12 +32,14 @@ Intake take_in(const Append& append, Intake::Room room, RecentNumbers& recent,
     if (is_named) key = recent_prefix + rest_of(once->publisher.epoch, once->publisher.session);
     if (is_named && recent.has(key, once->sequence) && SKALD_GUARD(Guard::kAppendOnce)) {
       ++intake.repeated;
-    } else if (head.bytes > std::min(room.bytes, room.largest)) {
+    } else if (head.bytes > std::min(room.bytes, room.largest) ||
+               (head.most != 0 && is_over_limit(head))) {
       intake.left_out.push_back(i);
     } else {
       intake.heads.push_back(head);
       intake.block.append(append.block, at, head.bytes);
       room.bytes -= head.bytes;
+      if (head.author != 0) ++taken[head.author];
       if (is_named) recent.add(key, once->sequence, once->done_below, now_ms);
     }
   }

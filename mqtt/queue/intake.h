@@ -27,8 +27,8 @@ struct Intake {
 /// True if the heads describe the block.
 bool is_valid(const Append& append);
 /// Publishers are remembered in `recent`, under keys that begin with `recent_prefix`.
-/// Requires: is_valid(append).
+/// `held` has the messages that count against Append::Head::most. Requires: is_valid(append).
 Intake take_in(const Append& append, Intake::Room room, RecentNumbers& recent,
-               const std::string& recent_prefix, std::uint64_t now_ms);
+               const std::string& recent_prefix, std::uint64_t now_ms, const ByAuthor& held = {});
 
 }  // namespace skald::queue

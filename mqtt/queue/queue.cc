@@ -66,8 +66,9 @@ Answer Queue::run(Step& step, const Append& append) {
     header_.admission.progress_ms = step.now_ms;
   }
   Answer answer{.refuses = settings.when_full == WhenFull::refuse};
-  Intake intake = take_in(append, {room_for(append), settings.max_bytes}, recent_,
-                          key_of(prefix_, Tag::recent, "\1"), step.now_ms);
+  Intake intake =
+      take_in(append, {room_for(append), settings.max_bytes}, recent_,
+              key_of(prefix_, Tag::recent, "\1"), step.now_ms, backlog_.segments().by_author());
   header_.counters.repeated += intake.repeated;
   answer.left_out = std::move(intake.left_out);
   for (const std::uint32_t i : answer.left_out) {
@@ -337,6 +338,18 @@ void Queue::settle_one(const Step& step, const ConsumerId& id, Consumer& consume
 void Queue::try_again(const Step& step, Offset offset, bool has_ended) {
   ++header_.counters.returned;
   charge(backlog_, header_.settings, offset, has_ended, step.now_ms);
+}
+
+Answer Queue::run(Step&, const Wake& wake) {
+  if (!delays()) return {.result = Answer::Result::invalid};
+  const SetAside::Offsets& aside = backlog_.aside().all();
+  auto next = aside.lower_bound(wake.from);
+  for (std::size_t left = Step::kWritesMax; left > 0 && next != aside.end(); --left) {
+    const Offset offset = *next;
+    if (backlog_.history_of(offset)->until_ms != DueOrder::kUntilItsTurn) backlog_.resume(offset);
+    next = aside.upper_bound(offset);
+  }
+  return {.amount = next == aside.end() ? 0 : *next};
 }
 
 // -- the state of a sink

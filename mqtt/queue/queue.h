@@ -94,6 +94,7 @@ class Queue {
   Answer run(Step& step, const Describe&);
   Answer run(Step& step, const PutState& entry);
   Answer run(Step& step, const ReadState& read);
+  Answer run(Step& step, const Wake& wake);
 
   Settings group_settings() const;
   bool has_active() const;

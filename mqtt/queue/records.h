@@ -12,6 +12,8 @@
 //   state     the sink's key                          the sink's value, as it is
 #pragma once
 
+#include <absl/container/btree_map.h>
+
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -121,6 +123,9 @@ struct Membership {
   }
 };
 
+/// Numbers of delayed messages, by Append::Head::author.
+using ByAuthor = absl::btree_map<std::uint64_t, std::uint64_t>;
+
 struct Segment {
   std::uint64_t bytes = 0;  ///< total size of the segment's blocks
   std::uint64_t first_ms = 0;
@@ -132,6 +137,7 @@ struct Segment {
   std::vector<std::uint32_t> sizes{};
   /// Only for delayed messages: the DueOrder::Place of each, up to the last that has one.
   std::vector<std::uint64_t> places{};
+  std::vector<std::uint64_t> authors{};  ///< likewise, the Append::Head::author of each
 
   // The following fields exist only in memory.
   std::uint16_t fresh = 0;  ///< messages that were never claimed or dropped
@@ -142,7 +148,7 @@ struct Segment {
   void fields(auto& f) {
     f(bytes, first_ms, last_ms, marks);
     if (f.since(2)) f(expiries, sizes);
-    if (!sizes.empty() && f.since(4)) f(places);
+    if (!sizes.empty() && f.since(4)) f(places, authors);
   }
 };
 

@@ -108,6 +108,11 @@ void Segments::append(std::span<const Append::Head> heads, std::uint64_t now_ms)
       segment.places.resize(count_of(segment));
       segment.places.back() = DueOrder::place_of(head);
     }
+    if (head.author != 0 && !segment.sizes.empty()) {
+      segment.authors.resize(count_of(segment));
+      segment.authors.back() = head.author;
+      ++by_author_[head.author];
+    }
     ++segment.fresh;
     ++segment.present;
     if (head.expiry_ms == 0) continue;
@@ -217,6 +222,19 @@ void Segments::set_present(Map::iterator at, std::size_t present) {
   bytes_ += present_bytes(segment);
 }
 
+void Segments::count_author(const Segment& segment, std::size_t i, int more) {
+  if (i >= segment.authors.size() || segment.authors[i] == 0) return;
+  if ((by_author_[segment.authors[i]] += static_cast<std::uint64_t>(more)) == 0)
+    by_author_.erase(segment.authors[i]);
+}
+
+void Segments::count_fresh_authors(Map::iterator at, int more) {
+  const auto& [first, segment] = *at;
+  for (std::size_t i = std::max(header_.head, first) - first; i < segment.authors.size(); ++i) {
+    if ((flags_at(segment, i) & kFresh) != 0) count_author(segment, i, more);
+  }
+}
+
 void Segments::release(Offset offset) {
   const auto at = find(offset);
   SKALD_ASSERT(at->second.present > at->second.fresh + at->second.parked);
@@ -224,6 +242,7 @@ void Segments::release(Offset offset) {
   if (!delays_) return;
   released_.push_back(offset);
   Segment& segment = at->second;
+  count_author(segment, offset - at->first, -1);
   if (offset - at->first >= segment.sizes.size()) return;
   bytes_ -= present_bytes(segment);
   segment.bytes -=
@@ -236,6 +255,7 @@ std::uint64_t Segments::drop_fresh(Offset end) {
   if (fresh_ == 0) return 0;
   const std::uint64_t before = fresh_;
   for (auto at = find(header_.head); at != segments_.end() && at->first < end; ++at) {
+    count_fresh_authors(at, -1);
     const std::size_t fresh = std::exchange(at->second.fresh, 0);
     fresh_ -= fresh;
     set_present(at, at->second.present - fresh);
@@ -425,7 +445,9 @@ void Segments::write(std::string_view prefix, Writes& writes, std::size_t writes
 bool Segments::load(Offset first, Segment segment) {
   const std::size_t count = count_of(segment);
   if (count == 0 || count > kMessages || first + count > header_.next) return false;
-  if (segment.expiries.size() > count || segment.sizes.size() > count) return false;
+  if (segment.expiries.size() > count || segment.sizes.size() > count ||
+      segment.authors.size() > count)
+    return false;
   for (std::size_t i = std::max(header_.head, first) - first; i < count; ++i) {
     if ((flags_at(segment, i) & kFresh) != 0) ++segment.fresh;
   }
@@ -438,6 +460,7 @@ bool Segments::load(Offset first, Segment segment) {
   }
   const auto at = segments_.emplace_hint(segments_.end(), first, std::move(segment));
   fresh_ += at->second.fresh;
+  count_fresh_authors(at, 1);
   set_earliest(at, earliest_of(at->second));
   count_parked(at, parked);
   set_present(at, at->second.fresh + parked);
@@ -450,6 +473,7 @@ bool Segments::keep(Offset offset) {
   const std::size_t count = count_of(at->second);
   if (offset - at->first >= count || at->second.present == count || is_parked(offset)) return false;
   set_present(at, at->second.present + 1U);
+  count_author(at->second, offset - at->first, 1);
   return true;
 }
 

@@ -90,6 +90,8 @@ class Segments {
 
   /// True if a block begins at this offset, and is erased with its segment at the latest.
   bool has_block(Offset offset) const;
+  /// The present messages of each author that has any.
+  const ByAuthor& by_author() const { return by_author_; }
   bool delays() const { return delays_; }
 
   std::uint64_t fresh() const { return fresh_; }
@@ -116,6 +118,8 @@ class Segments {
   void set_present(Map::iterator at, std::size_t present);
   void count_parked(Map::iterator at, std::size_t parked);
   void set_earliest(Map::iterator at, std::uint32_t earliest);
+  void count_author(const Segment& segment, std::size_t i, int more);
+  void count_fresh_authors(Map::iterator at, int more);
   void advance_head();
   std::uint64_t unit_ms() const { return delays_ ? 100 : 1000; }  // of Segment::expiries
   std::uint32_t expiry_value(const Segment& segment, std::uint64_t expiry_ms) const;
@@ -129,6 +133,7 @@ class Segments {
   absl::btree_set<Offset> changed_;  // segments changed since the last write()
   absl::btree_set<Offset> parking_;  // segments with parked messages
   absl::btree_set<std::pair<std::uint64_t, Offset>> sweeps_;  // segments by earliest expiry, in ms
+  ByAuthor by_author_;
   std::uint64_t fresh_ = 0;
   std::uint64_t parked_ = 0;
   std::uint64_t present_ = 0;

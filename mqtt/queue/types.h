@@ -120,9 +120,10 @@ struct Append {
     std::uint8_t hash = 0;  ///< hash byte of the topic
     /// 0: never. For a delayed message, the time at which it is due. Append::fields() lists it.
     mqtt::TimeMs expiry_ms = 0;
-    /// Delayed messages with the same line keep their order (due_order.h); 0: it has none.
-    /// Append::fields() lists it.
-    std::uint32_t line = 0;
+    // Only for a delayed message. Append::fields() lists them.
+    std::uint32_t line = 0;  ///< messages with the same one keep their order (due_order.h); 0: none
+    std::uint64_t author = 0;  ///< a hash of its user; 0: not known
+    std::uint32_t most = 0;    ///< it is left out if its author has that many messages; 0: no limit
 
     void fields(auto& f) { f(bytes, qos, hash); }
   };
@@ -169,7 +170,7 @@ struct Append {
     if (!expires) return;
     for (Head& head : heads) f(head.expiry_ms);
     if (!f.since(4)) return;
-    for (Head& head : heads) f(head.line);
+    for (Head& head : heads) f(head.line, head.author, head.most);
   }
 };
 
@@ -327,9 +328,19 @@ struct ReadState {
   void fields(auto& f) { f(after); }
 };
 
+/// Ends the pauses of delayed messages, so that they are tried again now. It looks at a bounded
+/// number from this offset on. Answer::amount is the offset at which to go on; 0: there is none.
+struct Wake {
+  static constexpr std::uint32_t kLevel = 4;
+
+  Offset from = 0;
+
+  void fields(auto& f) { f(from); }
+};
+
 /// The variant index is stored in the log, so add new operations only at the end.
 using Operation = std::variant<Append, Join, Settle, Leave, Resign, Declare, Undeclare, Purge,
-                               MoveBack, Remove, Bar, Describe, PutState, ReadState>;
+                               MoveBack, Remove, Bar, Describe, PutState, ReadState, Wake>;
 
 // -- answers --------------------------------------------------------------------------------------
 

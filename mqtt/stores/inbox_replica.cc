@@ -123,6 +123,7 @@ void InboxReplica::tick() {
     events_done_.resize(events_proposed_);
     return;
   }
+  if (!leads_) wake_delayed();
   if (Node& node = service_.node(); found_.empty() && must_limit_expiries())
     found_ = expiry_search_.step(inbox_of(range()), node.expiry_limits(), node.now_us());
   if (found_.empty() && !proposing_)
@@ -130,6 +131,17 @@ void InboxReplica::tick() {
   const auto due_ms = next_due_ms();
   propose_some(due_ms && *due_ms <= service_.store().wall_ms(), !events_done_.empty());
   repeat();
+}
+
+/// The former leader's node knew for which authors messages are held (broker::DueMessages). This
+/// one learns it from their next try.
+void InboxReplica::wake_delayed() {
+  if (range().descriptor().level < queue::Wake::kLevel) return;
+  inbox_of(range()).queues().visit({}, [this](const std::string& tenant, const queue::Queue& one) {
+    if (one.delays() && one.backlog().aside().next_due().first != UINT64_MAX)
+      found_.emplace_back(inbox::QueueCall{{tenant, queue::inbox_of(one.id())}, queue::Wake{}});
+    return true;
+  });
 }
 
 bool InboxReplica::must_limit_expiries() {

@@ -111,6 +111,7 @@ class InboxReplica final : public host::Replica {
   void repeat_evictions(bool to_all);
   void repeat_claims(bool to_all);
   void repeat_transfers();
+  void wake_delayed();
   void remove_routes(inbox::RemoveRoutes remove);
 
   Service& service_;

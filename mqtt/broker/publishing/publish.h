@@ -56,9 +56,10 @@ using Settled = std::function<void(const PublishOutcome&)>;
 using Completion = std::variant<DeferredAck, Settled>;
 
 struct Author {
-  std::string_view client_id{};  ///< empty for a presence message
-  std::string_view user{};       ///< empty: anonymous
-  bool is_rule = false;          ///< its messages enter no rule again
+  std::string_view client_id{};    ///< empty for a presence message
+  std::string_view user{};         ///< empty: anonymous
+  bool is_rule = false;            ///< its messages enter no rule again
+  std::uint32_t most_delayed = 0;  ///< auth::UserLimits::delayed_messages
 };
 
 struct Publish {
@@ -66,9 +67,10 @@ struct Publish {
   mqtt::PublicationView publication;
   Origin origin = Origin::client;
   Author author{};
-  /// The number of the session that is paused for it, and whose publishes keep their order. 0 for
-  /// wills and presence messages.
+  /// The number of the session that is paused for it. 0 for wills and presence messages.
   std::uint64_t session = 0;
+  /// Publishes with the same line keep their order while they are held. Stand-ins share one.
+  std::uint64_t line = session;
   Completion completion{};
   /// The packet id of a QoS 2 publish of a persistent session; otherwise 0.
   std::uint16_t packet_id = 0;

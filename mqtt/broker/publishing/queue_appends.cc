@@ -3,9 +3,12 @@
 #include <algorithm>
 
 #include "config/base/random.h"
+#include "mqtt/auth/role.h"
+#include "mqtt/auth/stored_user.h"
 #include "mqtt/broker/loop/overdue.h"
 #include "mqtt/dispatch/stored_receivers.h"
 #include "mqtt/queue/block.h"
+#include "mqtt/queue/due_order.h"
 #include "mqtt/queue/guards.h"
 #include "mqtt/tenant/budget_guards.h"
 #include "mqtt/topic/delayed.h"
@@ -54,6 +57,12 @@ mqtt::PublicationView head_of(const mqtt::PublicationView& publication) {
 RefusalRef refusal_by_limit(const QueueAppends::Pipeline& queue, std::size_t bytes) {
   return refusal_by(queue.is_declared ? "max_bytes" : "max_group_bytes", queue_holder(queue.id),
                     queue.fill && bytes > queue.fill->max_bytes);
+}
+
+RefusalRef refusal_by_role(const Author& author) {
+  return refusal_by("limit " + std::string(auth::kDelayedMessagesLimit) + " " +
+                        std::to_string(author.most_delayed),
+                    user_holder(author.user));
 }
 
 }  // namespace
@@ -261,6 +270,7 @@ void QueueAppends::add(Pipeline& pipeline, const Outgoing& outgoing, std::size_t
   message.bytes = pipeline.append.heads.back().bytes;
   message.qos = info.qos;
   message.over = std::move(over);
+  if (pipeline.append.heads.back().most != 0) message.by_role = refusal_by_role(publish.author);
   message.is_told = is_admitted;
   if (SKALD_GUARD(queue::Guard::kAppendAwaited)) open_.await(message.publish = outgoing.id);
   if (loop_.is_traced()) [[unlikely]] {
@@ -310,8 +320,16 @@ void QueueAppends::add_copy(Pipeline& pipeline, Publish& publish) {
   // Stamps are rounded down, and no message may come early.
   head.expiry_ms = info.stamp_ms + 1 + delayed.delay_ms(unix_ms);
   // Each user has its own lines, so that the messages of a banned one hold up no others.
-  const std::uint64_t hash = mqtt::persistent_epoch(publish.author.user, delayed.topic).node.value;
-  head.line = std::max(static_cast<std::uint32_t>(hash >> 32), 1U);
+  const Author& author = publish.author;
+  const auto hash_of = [](std::string_view first, std::string_view second) {
+    return Random(mqtt::persistent_epoch(first, second).node.value).next();
+  };
+  head.line =
+      queue::DueOrder::line_of(hash_of({}, delayed.topic), hash_of(author.user, delayed.topic));
+  // A new user does not inherit the count of a deleted one.
+  const auto stored = loop_.authority.directory().stored_user(pipeline.tenant, author.user);
+  head.author = hash_of(author.user, {}) + (stored ? stored->deleted_ms : 0);
+  head.most = author.most_delayed;
 }
 
 /// Copies the publication, adding an envelope with its id, time and publisher.
@@ -406,7 +424,11 @@ void QueueAppends::answered(const Block& block, const Answer& answer) {
   pipeline.memory->remove(block.bytes);
   pipeline.room =
       own_part(answer.result == Answer::Result::done ? answer.amount : group_bytes_ / 4);
-  if (answer.refuses && !answer.left_out.empty()) warn_of_refusals(pipeline);
+  const auto lacks_room = [&block](std::uint32_t i) {
+    return i < block.messages.size() && !block.messages[i].by_role;
+  };
+  if (answer.refuses && std::ranges::any_of(answer.left_out, lacks_room))
+    warn_of_refusals(pipeline);
   pipeline.refuses = answer.refuses;
   pipeline.fill = answer.result == Answer::Result::no_queue ? queue::Fill{} : answer.fill;
   pipeline.heard_ms = loop_.now_ms;
@@ -429,7 +451,8 @@ void QueueAppends::answered(const Block& block, const Answer& answer) {
       outcome.refusal = message.over ? message.over
                         : is_invalid
                             ? refusal_by("the largest command", queue_holder(pipeline.id), true)
-                            : refusal_by_limit(pipeline, message.bytes);
+                        : message.by_role ? message.by_role
+                                          : refusal_by_limit(pipeline, message.bytes);
       if (refuses) {
         outcome.reason = ReasonCode::quota_exceeded;
       } else {

@@ -35,7 +35,8 @@ class QueueAppends final : public ReceiverKind {
     codec::QoS qos = codec::QoS::at_most_once;
     std::uint32_t bytes = 0;
     mqtt::PublicationRef traced{};
-    RefusalRef over{};  // the limit of its tenant for which it is sent without room
+    RefusalRef over{};     // the limit of its tenant for which it is sent without room
+    RefusalRef by_role{};  // the limit of its author, which only the queue can judge
   };
   struct Held {
     dispatch::PausePtr pause;
