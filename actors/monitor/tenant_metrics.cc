@@ -73,6 +73,19 @@ StatList tenant_stats(const admin::TenantSummary& t) {
   };
 }
 
+StatList own_client_stats(const admin::TenantSummary& t) {
+  return {
+      {"skald_internal_clients_connected", "internal clients, such as those of bridges and sinks",
+       t.stats.own_clients},
+      {"skald_internal_publishes_received_total",
+       "the part of skald_publishes_received_total that is from internal clients",
+       t.stats.own_traffic.publishes_received},
+      {"skald_internal_publishes_sent_total",
+       "the part of skald_publishes_sent_total that is to internal clients",
+       t.stats.own_traffic.deliveries},
+  };
+}
+
 StatList queue_stats(const admin::QueueInfo& queue) {
   return {
       {"skald_queue_waiting",
@@ -117,6 +130,7 @@ void add_record(auto record, Labels labels, const char* label, const char* name,
 void add_tenant(const std::string& name, const admin::TenantSummary& tenant, Families& out) {
   const Labels labels{{"tenant", name}};
   out.add(labels, tenant_stats(tenant));
+  out.add(labels, own_client_stats(tenant));
   for (const auto& [reason, label] : mqtt::kDropReasons) {
     out.add({{"tenant", name}, {"reason", label}},
             {{"skald_messages_dropped_total",

@@ -109,16 +109,17 @@ void Statistics::add_to_history(NodeStats stats) {
   constexpr std::uint64_t kStepS = 10;
   constexpr std::size_t kReadings = 3600 / kStepS + 2;
   const TenantSummary whole = whole_of(summary_);
-  const session::Counters& traffic = whole.stats.traffic;
+  session::Counters traffic = whole.stats.traffic;
+  broker::add_fields(traffic, whole.stats.own_traffic, -1);
   const auto events = [this](broker::EventKind kind) {
     return summary_.events[static_cast<std::size_t>(kind)];
   };
   stats.node = node_.id();
   stats.measured_ms = node_.now_ms();
   stats.uptime_s = uptime_s();
-  stats.clients = whole.stats.clients - whole.stats.own_clients;
+  stats.clients = whole.stats.clients;
   stats.sessions = whole.led.persistent;
-  stats.queued = whole.led.messages;
+  stats.queued = whole.led.messages - whole.led.own_messages;
   stats.in_queues = summary_.queues.led_messages;
   stats.retained = whole.retained.messages;
   stats.received = traffic.publishes_received;

@@ -30,6 +30,7 @@ struct Usage {
   std::uint64_t subscriptions = 0;   // with Positions::unsubscribed
   std::uint64_t shared = 0;          // shared subscriptions
   std::uint64_t messages = 0;        // messages in the queues of all sessions
+  std::uint64_t own_messages = 0;    // those for the node's own clients
   std::uint64_t bytes = 0;           // size of the queued messages
   std::uint64_t content_bytes = 0;   // the same, with each shared payload only once
   std::uint64_t record_bytes = 0;    // size of names, wills, filters and receipts

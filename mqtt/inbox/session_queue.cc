@@ -181,6 +181,11 @@ std::uint32_t StateMachine::share_payload(Work& work, std::uint8_t hash, Content
   return number;
 }
 
+/// In its key, the client id follows the two bytes that end the tenant (put_ordered()).
+static bool is_own(const Session& session) {
+  return session.key().substr(session.key().find('\0', 1) + 2).starts_with(kOwnClientIds);
+}
+
 /// Adds a message to its tenant's usage, and to the references of its payload. It has `ids`
 /// subscription identifiers.
 void StateMachine::count_message(const Session& session, Seq seq, const Queued& queued,
@@ -192,6 +197,7 @@ void StateMachine::count_message(const Session& session, Seq seq, const Queued& 
     usage->key_bytes += (*all)[seq] = bytes;
   }
   ++usage->messages;
+  if (is_own(session)) ++usage->own_messages;
   usage->key_bytes += tenant::key_bytes(session.key());
   usage->bytes += queued.bytes;
   if (queued.payload != 0) {
@@ -210,6 +216,7 @@ void StateMachine::uncount_message(const Session& session, Seq seq, const Queued
     if (const auto found = all->extract(seq)) usage->key_bytes -= found.mapped();
   }
   --usage->messages;
+  if (is_own(session)) --usage->own_messages;
   usage->key_bytes -= tenant::key_bytes(session.key());
   usage->bytes -= queued.bytes;
   if (queued.payload == 0) usage->content_bytes -= queued.bytes;

@@ -36,8 +36,7 @@ void SessionHost::accept_session(Connection& connection, const inbox::SessionSta
     for (const auto& one : state->subscriptions) told.filters.push_back(one.first);
     identity.user_properties = told.to_properties();
   }
-  loop_.stats.count_in(session, tenant);
-  if (connection.peer().own) ++loop_.stats.of(tenant).own_clients;
+  loop_.stats.count_in(session, tenant, connection.peer().own != nullptr);
   parts_.connections.set_placed(connection, true);  // a takeover may have got its place only now
   if (connection.visits) ++loop_.stats.of(tenant).in_memory_sessions;
   if (state == nullptr) {
@@ -92,8 +91,7 @@ void SessionHost::session_over(Connection& connection) {
   parts_.connections.set_placed(connection, false);
   if (loop_.dispatch.find(connection.session_id) == &session) {
     TenantStats& stats = loop_.stats.of(session.tenant());
-    --stats.clients;
-    if (connection.peer().own) --stats.own_clients;
+    --(connection.peer().own ? stats.own_clients : stats.clients);
     if (connection.visits) --stats.in_memory_sessions;
     parts_.sys.leave(connection);
     parts_.sources.drop(connection);
@@ -131,7 +129,7 @@ void SessionHost::burst_done(Connection& from) {
   Session& session = from.session();
   if (loop_.dispatch.has_batches()) loop_.send_batches(&session);
   parts_.publishes.burst_done();
-  if (!loop_.node.is_alone()) parts_.nodes.burst_done(from);
+  if (!loop_.node.is_alone()) parts_.nodes.burst_done(session);
   if (session.persistent()) parts_.sessions.collect(from);
   if (!session.output().empty()) loop_.dispatch.mark_dirty(session);
   progressed(from);

@@ -19,11 +19,11 @@ TenantStats& LoopStats::of(std::string_view tenant) {
   return *(tenants_[added.name] = &added.now);
 }
 
-void LoopStats::count_in(session::Session& session, std::string_view tenant) {
+void LoopStats::count_in(session::Session& session, std::string_view tenant, bool is_own) {
   TenantStats& stats = of(tenant);
-  ++stats.clients;
-  ++stats.clients_total;
-  session.use_counters(stats.traffic);
+  ++(is_own ? stats.own_clients : stats.clients);
+  if (!is_own) ++stats.clients_total;
+  session.use_counters(is_own ? stats.own_traffic : stats.traffic);
 }
 
 void LoopStats::refused(EventKind kind, std::string_view tenant, const LoopClient& client,
@@ -56,6 +56,7 @@ void LoopStats::report(LoopReport& to, bool as_changes) {
       continue;
     TenantStats& stats = to.tenants.emplace_back(one.name, one.now).second;
     if (as_changes) add_fields(stats, std::exchange(one.told, one.now), -1);
+    add_fields(stats.traffic, stats.own_traffic);
   }
   if (as_changes) told_ = all_.size();
   to.connections_total = totals_.connections;

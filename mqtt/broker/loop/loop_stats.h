@@ -40,7 +40,7 @@ class LoopStats {
   Totals& totals() { return totals_; }
 
   /// Counts the client in its tenant's stats from now on.
-  void count_in(session::Session& session, std::string_view tenant);
+  void count_in(session::Session& session, std::string_view tenant, bool is_own);
   /// These two pass an event on to the ClientLog method of the same name. A refusal is also
   /// counted.
   void refused(EventKind kind, std::string_view tenant, const LoopClient& client,

@@ -31,9 +31,10 @@ void add_fields(T& to, const T& more, int times = 1) {
 
 /// The stats of one tenant, on one loop or on a whole node.
 struct TenantStats {
-  session::Counters traffic;
+  session::Counters traffic;             // in a LoopReport, it includes own_traffic
+  session::Counters own_traffic;         // that of the clients that the node itself has connected
   std::uint64_t clients = 0;             // clients that are connected now
-  std::uint64_t own_clients = 0;         // those among them that the node itself has connected
+  std::uint64_t own_clients = 0;         // the node's own clients, which the other two leave out
   std::uint64_t clients_total = 0;       // clients that have connected since the start
   std::uint64_t in_memory_sessions = 0;  // clients whose session has no record in an inbox range
   std::uint64_t subscriptions = 0;       // current subscriptions of transient sessions

@@ -1,5 +1,6 @@
 #include "mqtt/broker/publishing/client_publishes.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "mqtt/broker/publishing/publisher_properties.h"
@@ -166,6 +167,8 @@ bool ClientPublishes::submit(Connection& from, const mqtt::PublicationView& publ
   Publish publish = begin(from, publication);
   publish.match = match;
   const auth::UserLimits& limits = loop_.rights.limits(from.access(), publish.author.client_id);
+  publish.author.most_delayed =
+      static_cast<std::uint32_t>(std::min<std::uint64_t>(limits.delayed_messages, UINT32_MAX));
   if (limits.stored_bytes_per_second != 0) [[unlikely]] {
     if (RefusalRef over = spend_of_user(from, publish, limits.stored_bytes_per_second)) {
       parts_.open.refuse(publish, PublishOutcome::refused(std::move(over)));
@@ -194,7 +197,7 @@ void ClientPublishes::receive(Connection& from, mqtt::PublicationView& publicati
   if (publication.topic.size() + publication.properties.size() < kLargeHeadBytes) [[likely]]
     return;
   if (loop_.dispatch.has_batches()) loop_.send_batches(&session);
-  parts_.nodes.burst_done(from);
+  parts_.nodes.burst_done(session);
 }
 
 }  // namespace skald::broker

@@ -177,21 +177,20 @@ void NodeDeliveries::tick(std::uint64_t now_us) {
   settle();
 }
 
-void NodeDeliveries::burst_done(Connection& publisher) {
+void NodeDeliveries::burst_done(session::Session& publisher) {
   if (loop_.dispatch.has_to_nodes()) {
-    period_.count(publisher.session_id);
+    period_.count(publisher.number);
     send_rest();
   }
   if (sender_.has_full_batch()) flush();
   for (const bool qos0 : {false, true}) {
-    if (!sender_.take_crowded(qos0) ||
-        publisher.session().state() != session::Session::State::connected ||
-        (qos0 && !paused_for_qos0_.insert(publisher.session_id).second))
+    if (!sender_.take_crowded(qos0) || publisher.state() != session::Session::State::connected ||
+        (qos0 && !paused_for_qos0_.insert(publisher.number).second))
       continue;
     const auto reason =
         qos0 ? dispatch::PauseReason::qos0_behind : dispatch::PauseReason::channel_full;
-    pauses_[qos0].emplace_back(publisher.session_id,
-                               loop_.dispatch.back_pressure().pause(publisher.session(), reason));
+    pauses_[qos0].emplace_back(publisher.number,
+                               loop_.dispatch.back_pressure().pause(publisher, reason));
   }
 }
 

@@ -36,8 +36,6 @@
 
 namespace skald::broker {
 
-class Connection;
-
 class NodeDeliveries final : public ReceiverKind {
  public:
   /// The value of Credit::publisher in batches that carry publications from other nodes.
@@ -65,7 +63,7 @@ class NodeDeliveries final : public ReceiverKind {
   void tick(std::uint64_t now_us);
   /// Call this after handling the packets of one socket read. Sends full batches at once, so that
   /// the other node can start on them, and pauses the publisher if necessary.
-  void burst_done(Connection& publisher);
+  void burst_done(session::Session& publisher);
   /// See CommitInterval::release(). With `at_once`, the batches leave out of turn.
   std::uint64_t release(std::uint64_t node_us, bool at_once) {
     if (at_once) period_.flush();
