@@ -7,27 +7,24 @@
 #include "mqtt/queue/envelope.h"
 #include "mqtt/queue/guards.h"
 #include "mqtt/queue/names.h"
+#include "mqtt/queue/retries.h"
 #include "mqtt/topic/delayed.h"
 
 namespace skald::broker {
 namespace {
 
-/// Stand-ins have session numbers from here on, which no connection reaches.
-constexpr std::uint64_t kFirstStandIn = std::uint64_t{1} << 62;
-/// Receivers on other loops and nodes may ask a stand-in to pause long after its last message.
-constexpr mqtt::TimeMs kKeepStandInMs = 2 * ReceiverKind::kTimeoutMs;
+/// The memory for the barred authors of one tenant. The messages of further ones await their pause.
+constexpr std::size_t kBarredBytes = 64 << 10;
+constexpr mqtt::TimeMs kReviewMs = 1000;
+
+std::size_t bytes_of(std::string_view user, std::string_view client_id) {
+  return 128 + user.size() + client_id.size();
+}
 
 }  // namespace
 
 void DueMessages::add(mqtt::PublicationView stored, std::uint64_t claim, std::uint64_t lowest,
                       Told told) {
-  const auto [at, is_new] = publishers_.try_emplace(std::string(stored.tenant), loop_.workspace);
-  Publisher& publisher = at->second;
-  if (is_new) {
-    publisher.session.stand_in();
-    loop_.dispatch.add(publisher.session, kFirstStandIn + ++last_number_);
-  }
-  publisher.used_ms = loop_.now_ms;
   queue::Envelope envelope;
   queue::take_envelope(stored.properties, envelope);
   const mqtt::PublicationInfo info = stored.info;
@@ -40,46 +37,34 @@ void DueMessages::add(mqtt::PublicationView stored, std::uint64_t claim, std::ui
       .expiry_ms = info.expiry_ms == 0 ? 0 : loop_.now_ms + info.expiry_ms - info.stamp_ms,
       .qos = info.qos,
       .retain = info.retain};
-  Publish publish{.publication = stored,
-                  .origin = Origin::delayed,
-                  .author = {envelope.client_id, envelope.user},
-                  .session = publisher.session.number,
-                  .once = SKALD_GUARD(queue::Guard::kReleasedOnce),
-                  .done_below = lowest};
-  publish.keep();
-  publisher.due.push_back({std::move(publish), info.stamp_ms,
-                           loop_.now_ms + ReceiverKind::kTimeoutMs, std::move(told)});
+  const auto due =
+      std::make_shared<Publish>(Publish{.publication = stored,
+                                        .origin = Origin::delayed,
+                                        .author = {envelope.client_id, envelope.user},
+                                        .once = SKALD_GUARD(queue::Guard::kReleasedOnce),
+                                        .done_below = lowest});
+  due->keep();
+  const auto step = [this, due, arrived_ms = info.stamp_ms,
+                     told = std::move(told)](const session::Session* stand_in) {
+    stand_in == nullptr ? told(std::nullopt) : publish(std::move(*due), arrived_ms, told);
+    return false;
+  };
+  StandIns::Job job{step, loop_.now_ms + ReceiverKind::kTimeoutMs};
+  job.add(stored.topic);
+  stand_ins_.add(stored.tenant, Origin::delayed, std::move(job));
 }
 
-void DueMessages::go_on() {
-  for (auto& [tenant, publisher] : publishers_) go_on(publisher);
-}
-
-void DueMessages::go_on(Publisher& publisher) {
-  while (!publisher.due.empty()) {
-    const bool is_late = publisher.due.front().until_ms <= loop_.now_ms;
-    // Without the serve lease, this node's routes and records may be stale.
-    if (!is_late && (publisher.session.publish_blocked() || !loop_.node.shared.leases().may_act()))
-      break;
-    Due due = std::move(publisher.due.front());
-    publisher.due.pop_front();
-    is_late ? due.told(std::nullopt) : publish(publisher, std::move(due));
-  }
-  if (loop_.dispatch.has_batches()) loop_.send_batches(&publisher.session);
-}
-
-/// Null if the message may be published now.
-RefusalRef DueMessages::judge_author(const Due& due) {
+/// Null if the author's message may be published now.
+RefusalRef DueMessages::judge_author(std::string_view tenant, const Author& author,
+                                     mqtt::TimeMs arrived_ms) {
   const auth::Directory& users = loop_.authority.directory();
-  const std::string_view tenant = due.publish.publication.tenant;
-  const Author& author = due.publish.author;
   const auto its_user = [&author](const char* is) {
     return "its user " + config::quoted(author.user) + is;
   };
   const std::optional<auth::StoredUser> stored = users.stored_user(tenant, author.user);
   const bool is_unknown = !author.user.empty() && author.user != auth::kUnrestrictedUser &&
                           !users.knows(tenant, author.user);
-  if (users.is_deleted(tenant, author.user) || (stored && stored->deleted_ms > due.arrived_ms) ||
+  if (users.is_deleted(tenant, author.user) || (stored && stored->deleted_ms > arrived_ms) ||
       (is_unknown && loop_.node.is_alone()))
     return refusal(its_user(" is deleted"), Refusal::Kind::final);
   // In a cluster, it may be in the files of another node.
@@ -109,32 +94,59 @@ queue::Outcome DueMessages::not_published(std::string_view tenant, const Refusal
   return drops ? queue::Outcome::discarded : queue::Outcome::rejected;
 }
 
-void DueMessages::publish(Publisher& publisher, Due due) {
-  publisher.used_ms = loop_.now_ms;
-  const mqtt::PublicationView& publication = due.publish.publication;
-  if (const RefusalRef barred = judge_author(due)) {
-    loop_.tell_tracer(trace::What::refused, publication.tenant, publication,
-                      due.publish.author.client_id, barred->why);
-    return due.told(not_published(publication.tenant, *barred));
+void DueMessages::publish(Publish&& due, mqtt::TimeMs arrived_ms, Told told) {
+  const std::string tenant(due.publication.tenant);
+  if (const RefusalRef barred = judge_author(tenant, due.author, arrived_ms)) {
+    loop_.tell_tracer(trace::What::refused, tenant, due.publication, due.author.client_id,
+                      barred->why);
+    if (barred->kind != Refusal::Kind::final) note_barred(tenant, due.author);
+    return told(not_published(tenant, *barred));
   }
-  due.publish.completion = [this, tenant = std::string(publication.tenant),
-                            stand_in = publisher.session.number,
-                            told = std::move(due.told)](const PublishOutcome& outcome) {
-    if (session::Session* session = loop_.dispatch.find(stand_in)) loop_.settle_pressed(*session);
-    told(outcome.refusal ? not_published(tenant, *outcome.refusal) : queue::Outcome::done);
-  };
-  ingress_.submit(std::move(due.publish), &publisher.session);
-  loop_.settle_pressed(publisher.session);
+  stand_ins_.submit(
+      std::move(due), [this, tenant, told = std::move(told)](const PublishOutcome& outcome) {
+        told(outcome.refusal ? not_published(tenant, *outcome.refusal) : queue::Outcome::done);
+      });
 }
 
+// -- waking held messages
+
+void DueMessages::note_barred(std::string_view tenant, const Author& author) {
+  Barred& barred = barred_[std::string(tenant)];
+  const std::pair<std::string, std::string> key(author.user, author.client_id);
+  if (!barred.held_ms.contains(key)) {
+    if (barred.bytes >= kBarredBytes) return;
+    barred.bytes += bytes_of(author.user, author.client_id);
+  }
+  barred.held_ms[key] = loop_.now_ms;
+}
+
+void DueMessages::wake(const std::string& tenant, queue::Offset from) {
+  if (loop_.node.shared.level() < queue::Wake::kLevel) return;
+  calls_.call(tenant, queue::kDelayedId, queue::Wake{from},
+              [this, tenant](const queue::Answer& answer) {
+                if (answer.amount != 0) wake(tenant, answer.amount);
+              });
+}
+
+/// A ban may end by the clock, so the authors are judged whether or not a record has changed.
 void DueMessages::tick() {
-  go_on();
-  for (auto at = publishers_.begin(); at != publishers_.end();) {
-    Publisher& publisher = at->second;
-    const bool is_over = publisher.due.empty() && !publisher.session.publish_blocked() &&
-                         publisher.used_ms + kKeepStandInMs <= loop_.now_ms;
-    if (is_over) loop_.dispatch.remove(publisher.session);
-    at = is_over ? publishers_.erase(at) : std::next(at);
+  if (barred_.empty() || loop_.now_ms < review_ms_) return;
+  review_ms_ = loop_.now_ms + kReviewMs;
+  for (auto at = barred_.begin(); at != barred_.end();) {
+    const std::string& tenant = at->first;
+    Barred& barred = at->second;
+    bool wakes = false;
+    std::erase_if(barred.held_ms, [&](const auto& one) {
+      const auto& [user, client_id] = one.first;
+      const RefusalRef why = judge_author(tenant, {client_id, user}, one.second);
+      const bool is_decided = !why || why->kind == Refusal::Kind::final;
+      const bool is_over = is_decided || one.second + 2 * queue::kLongestPauseMs < loop_.now_ms;
+      wakes |= is_decided;
+      if (is_over) barred.bytes -= bytes_of(user, client_id);
+      return is_over;
+    });
+    if (wakes) wake(tenant, 0);
+    at = barred.held_ms.empty() ? barred_.erase(at) : std::next(at);
   }
 }
 

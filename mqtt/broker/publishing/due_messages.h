@@ -1,22 +1,23 @@
 // Publishes delayed messages that are due, by the rules of a client's publishes: each needs its
-// admission, and receivers that are behind pause the others. For that, each tenant's messages have
-// a session without a connection as their publisher (Session::stand_in()).
+// admission, and waits for receivers that are behind (stand_ins.h).
 //
 // A message that is refused for now, or whose author is banned or disabled, returns to its queue
-// for a pause, so it holds up only its own line (mqtt/queue/due_order.h). One that can never pass,
-// or whose author is deleted, is dropped and counted.
+// for a pause, so it holds up only its own line (mqtt/queue/due_order.h). The pauses end early when
+// the author is admitted again. A message that can never pass, or whose author is deleted, is
+// dropped and counted.
 //
 // A part of the loop's broker. It loses nothing by forgetting a message, whose claim stays open.
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 
-#include "mqtt/broker/publishing/ingress.h"
+#include "mqtt/broker/publishing/stand_ins.h"
+#include "mqtt/broker/queues/queue_calls.h"
 
 namespace skald::broker {
 
@@ -27,43 +28,34 @@ class DueMessages {
   using Told = std::function<void(std::optional<queue::Outcome>)>;
 
   /// All arguments must outlive this object.
-  DueMessages(LoopState& loop, Ingress& ingress) : loop_(loop), ingress_(ingress) {}
+  DueMessages(LoopState& loop, QueueCalls& calls, StandIns& stand_ins)
+      : loop_(loop), calls_(calls), stand_ins_(stand_ins) {}
 
-  /// `stored` is the message as its queue has it, and `lowest` the lowest claim that is open. Call
-  /// go_on() after the last one.
+  /// `stored` is the message as its queue has it, and `lowest` the lowest claim that is open.
   void add(mqtt::PublicationView stored, std::uint64_t claim, std::uint64_t lowest, Told told);
-  /// Publishes as many as may go now. Call it also when a stand-in is no longer paused.
-  void go_on();
   void tick();
-  bool empty() const { return publishers_.empty(); }
 
  private:
-  struct Due {
-    Publish publish;
-    mqtt::TimeMs arrived_ms = 0;
-    mqtt::TimeMs until_ms = 0;
-    Told told;
-  };
-  struct Publisher {
-    explicit Publisher(session::Workspace& workspace) : session(workspace) {}
-
-    session::Session session;
-    std::deque<Due> due;
-    mqtt::TimeMs used_ms = 0;
+  /// The authors for whom a tenant's messages are held.
+  struct Barred {
+    std::map<std::pair<std::string, std::string>, mqtt::TimeMs> held_ms;  // by user and client id
+    std::size_t bytes = 0;
   };
 
-  void go_on(Publisher& publisher);
-  void publish(Publisher& publisher, Due due);
-  RefusalRef judge_author(const Due& due);
+  void publish(Publish&& due, mqtt::TimeMs arrived_ms, Told told);
+  RefusalRef judge_author(std::string_view tenant, const Author& author, mqtt::TimeMs arrived_ms);
   queue::Outcome not_published(std::string_view tenant, const Refusal& why);
+  void note_barred(std::string_view tenant, const Author& author);
+  void wake(const std::string& tenant, queue::Offset from);
 
   LoopState& loop_;
-  Ingress& ingress_;
-  std::map<std::string, Publisher> publishers_;  // by tenant
+  QueueCalls& calls_;
+  StandIns& stand_ins_;
+  std::map<std::string, Barred> barred_;  // by tenant
+  mqtt::TimeMs review_ms_ = 0;            // when tick() next judges them
   // The earliest times of the next warnings about a message that waits, and one that is dropped.
   mqtt::TimeMs warn_of_wait_ms_ = 0;
   mqtt::TimeMs warn_of_drop_ms_ = 0;
-  std::uint64_t last_number_ = 0;
 };
 
 }  // namespace skald::broker

@@ -49,12 +49,12 @@ void HeldPublishes::hold(Publish&& publish, Session* publisher) {
   publish.keep();
   count_write(publish, writes_.taken);
   if (publish.retains) {
-    if (publisher != nullptr) loop_.commits.count(publish.session);
+    if (publisher != nullptr) loop_.commits.count(publish.line);
     loop_.commits.add(publish.publication.size_bytes());
   }
   const bool accepts = publish.packet_id != 0 && !publish.is_resent;
   const std::uint64_t line = publisher != nullptr
-                                 ? publish.session
+                                 ? publish.line
                                  : kWithoutSession | publish.publication.info.publisher.session;
   const std::uint64_t number =
       hold_.hold(line, publish.publication.share(), {publish.retains, accepts, publish.due_ms});

@@ -45,7 +45,7 @@ class HeldPublishes {
   }
   /// True if the publish must wait, either for its own commit or behind an earlier one.
   bool must_hold(const Publish& publish) const {
-    return (publish.retains && SKALD_GUARD(Guard::kRetainFirst)) || holds(publish.session) ||
+    return (publish.retains && SKALD_GUARD(Guard::kRetainFirst)) || holds(publish.line) ||
            (publish.packet_id != 0 && !publish.is_resent && SKALD_GUARD(Guard::kAcceptFirst));
   }
   /// Takes an admitted publish. `publisher` is its session, if it has one.

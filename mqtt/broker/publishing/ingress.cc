@@ -36,10 +36,17 @@ void Ingress::accept(Publish&& publish, Session* publisher) {
 /// If the publish is a Sparkplug birth, its retained copy goes first.
 void Ingress::copy_birth(const Publish& birth, Session& publisher) {
   const mqtt::PublicationRef certificate = certificate_of(birth.publication);
-  if (!certificate || Connection::of(publisher).peer().queue) return;
+  const bool is_stand_in = publisher.shell == nullptr;
+  if (!certificate || birth.origin == Origin::delayed ||
+      (!is_stand_in && Connection::of(publisher).peer().queue))
+    return;
   Publish copy{mqtt::PublicationView::of(certificate), Origin::birth_copy, birth.author,
-               birth.session};
-  parts_.open.defer(publisher, copy);
+               birth.session, birth.line};
+  if (is_stand_in) {
+    copy.completion = [](const PublishOutcome&) {};
+  } else {
+    parts_.open.defer(publisher, copy);
+  }
   submit(std::move(copy), &publisher);
 }
 

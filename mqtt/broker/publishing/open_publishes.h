@@ -53,10 +53,12 @@ class OpenPublishes {
   struct Open {
     explicit Open(Publish& publish)
         : completion(std::move(publish.completion)),
-          reservation(std::move(publish.grant.reservation)) {}
+          reservation(std::move(publish.grant.reservation)),
+          comes_again(rules_of(publish.origin).comes_again) {}
 
     Completion completion;
     Reservation reservation;
+    bool comes_again;
     std::uint32_t answers = 1;  // the number of answers that are still awaited
     PublishOutcome outcome{codec::ReasonCode::no_matching_subscribers};
     dispatch::PausePtr pause;

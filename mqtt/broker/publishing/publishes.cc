@@ -38,7 +38,7 @@ std::uint64_t Publishes::send(Publish& publish, Session* publisher,
   if (publisher != nullptr) {
     if (publish.once && publish.done_below == 0)
       publish.done_below = publisher->lowest_open_sequence();
-    if (result.pending) loop_.commits.count(publisher->number);
+    if (result.pending) loop_.commits.count(publish.line);
   }
   const Outgoing outgoing{publish, publisher, open_.open(publish)};
   for (ReceiverKind* kind : kinds_) kind->send(outgoing);

@@ -1,10 +1,12 @@
 #include "mqtt/broker/publishing/queue_intents.h"
 
 #include "mqtt/inbox/keys.h"
+#include "mqtt/inbox/session.h"
 #include "mqtt/publication_codec.h"
 #include "mqtt/queue/block.h"
 #include "mqtt/queue/dead_letter.h"
 #include "mqtt/queue/names.h"
+#include "mqtt/topic/delayed.h"
 
 namespace skald::broker {
 
@@ -42,25 +44,23 @@ void QueueIntents::resign(RangeId range, const inbox::RemoveRoutes& ended) {
 
 void QueueIntents::transfer(const queue::Transfer& transfer) {
   const queue::Claims& claims = transfer.claims;
-  const Key key{transfer.tenant, transfer.queue, claims.consumer};
+  const Key key{transfer.tenant, transfer.queue, claims.consumer, {}};
   // Require the serve lease. Without it, this node's routes may be stale, so an existing queue
   // could seem to be missing.
   if (!loop_.node.shared.leases().may_act() || under_way_.contains(key)) return;
+  if (transfer.stage == queue::Stage::releases) return release(transfer);
   const auto work = under_way_[key] = std::make_shared<Work>(Work{key, {claims.consumer}});
   Reader reader(claims.messages);
   for (const std::uint64_t claim : claims.numbers) {
     mqtt::PublicationView message;
     if (!mqtt::read_publication(reader, message)) break;
     if (settling_.contains({key, claim})) continue;
-    if (transfer.stage == queue::Stage::releases) {
-      release(work, claim, claims.lowest, message);
-    } else if (transfer.stage == queue::Stage::hands_over) {
+    if (transfer.stage == queue::Stage::hands_over) {
       hand_over(work, transfer, claim, message);
     } else {
       move(work, transfer, claim, message);
     }
   }
-  if (transfer.stage == queue::Stage::releases) due_.go_on();
   answered(*work);
 }
 
@@ -74,20 +74,36 @@ void QueueIntents::answered(Work& work) {
     }
   };
   for_claims([this](auto claim) { settling_.insert(std::move(claim)); });
-  const auto& [tenant, id, consumer] = work.key;
+  const auto& [tenant, id, consumer, topic] = work.key;
   calls_.call(tenant, id, std::move(work.settle), [this, for_claims](const queue::Answer&) {
     for_claims([this](const auto& claim) { settling_.erase(claim); });
   });
 }
 
-/// A message that finds no room is rejected, so its queue offers it again after a pause.
-void QueueIntents::release(const WorkRef& work, std::uint64_t claim, std::uint64_t lowest,
-                           const mqtt::PublicationView& message) {
-  ++work->calls;
-  due_.add(message, claim, lowest, [this, work, claim](std::optional<Outcome> outcome) {
-    if (outcome) work->settle.add(claim, *outcome);
-    answered(*work);
-  });
+/// Each topic is settled by itself, so that it waits only for its own receivers. A message that
+/// finds no room is rejected, so its queue offers it again after a pause.
+void QueueIntents::release(const queue::Transfer& transfer) {
+  const queue::Claims& claims = transfer.claims;
+  std::map<Key, WorkRef> begun;
+  Reader reader(claims.messages);
+  for (const std::uint64_t claim : claims.numbers) {
+    mqtt::PublicationView message;
+    // Receivers recognise a repetition only among so many numbers above the lowest open claim.
+    if (!mqtt::read_publication(reader, message) ||
+        claim >= claims.lowest + inbox::kMaxSeenSequences)
+      break;
+    const Key key{transfer.tenant, transfer.queue, claims.consumer,
+                  topic::destination_of(message.topic)};
+    if (under_way_.contains(key) || settling_.contains({key, claim})) continue;
+    WorkRef& work = begun[key];
+    if (!work) work = std::make_shared<Work>(Work{key, {claims.consumer}, 0});
+    ++work->calls;
+    due_.add(message, claim, claims.lowest, [this, work, claim](std::optional<Outcome> outcome) {
+      if (outcome) work->settle.add(claim, *outcome);
+      answered(*work);
+    });
+  }
+  under_way_.merge(begun);
 }
 
 void QueueIntents::hand_over(const WorkRef& work, const queue::Transfer& transfer,

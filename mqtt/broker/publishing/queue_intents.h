@@ -31,7 +31,8 @@ class QueueIntents {
   void transfer(const queue::Transfer& transfer);
 
  private:
-  using Key = std::tuple<std::string, std::string, queue::ConsumerId>;  // tenant, queue, consumer
+  /// Tenant, queue and consumer; for delayed messages also the topic.
+  using Key = std::tuple<std::string, std::string, queue::ConsumerId, std::string>;
   /// The state of a Transfer whose calls are in flight.
   struct Work {
     Key key;
@@ -45,8 +46,7 @@ class QueueIntents {
                  mqtt::PublicationView& message);
   void move(const WorkRef& work, const queue::Transfer& transfer, std::uint64_t claim,
             mqtt::PublicationView message);
-  void release(const WorkRef& work, std::uint64_t claim, std::uint64_t lowest,
-               const mqtt::PublicationView& message);
+  void release(const queue::Transfer& transfer);
   void answered(Work& work);
 
   LoopState& loop_;
