@@ -122,7 +122,10 @@ Ready Broker::take_ready() {
   self_->idle_mode.end();
   return std::exchange(self_->loop.ready, {});
 }
-void Broker::stop() { self_->evacuation.stop(); }
+void Broker::stop() {
+  self_->operator_publishes.stop();
+  self_->evacuation.stop();
+}
 bool Broker::is_idle() const { return self_->rounds.is_idle(); }
 Connections& Broker::connections() { return self_->connections; }
 const std::shared_ptr<Stories>& Broker::stories() const { return self_->stories; }
@@ -134,6 +137,8 @@ DeclaredQueues& Broker::declared_queues() { return self_->declared; }
 DeclaredStreams& Broker::declared_streams() { return self_->streams; }
 ReceiptCalls& Broker::receipts() { return self_->receipts; }
 FleetCommands& Broker::fleet_commands() { return self_->fleet_commands; }
+OperatorPublishes& Broker::operator_publishes() { return self_->operator_publishes; }
+const StandIns& Broker::stand_ins() const { return self_->stand_ins; }
 JournalCalls& Broker::journal() { return self_->journal; }
 Histories& Broker::histories() { return self_->histories; }
 Backfills& Broker::backfills() { return self_->backfills; }

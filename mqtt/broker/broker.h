@@ -39,8 +39,10 @@ class Histories;
 class JournalCalls;
 class LoopAuthority;
 class LoopRights;
+class OperatorPublishes;
 class QueueCalls;
 class ReceiptCalls;
+class StandIns;
 class StorageAccounts;
 class Subscriptions;
 class Traffic;
@@ -150,6 +152,8 @@ class Broker {
   DeclaredStreams& declared_streams();
   ReceiptCalls& receipts();
   FleetCommands& fleet_commands();
+  OperatorPublishes& operator_publishes();
+  const StandIns& stand_ins() const;
   JournalCalls& journal();
   /// Publishes the start or end of a problem. Requires: the node has its serve lease.
   void announce(std::string_view tenant, std::string_view topic, std::string_view payload);

@@ -184,7 +184,6 @@ bool Session::too_fast(mqtt::TimeMs now_ms) {
   return rate_due_us_ > now_us;
 }
 
-/// Returns the reason to refuse a well-formed publish, or `success` if it is acceptable.
 ReasonCode Session::judge(const codec::PublishView& publish) const {
   if (const ReasonCode refusal = judge_topic(publish.topic); refusal != ReasonCode::success) {
     return refusal;

@@ -415,6 +415,8 @@ class Session {
   /// The reason to refuse such a publish, or `success`. The session refuses any other publish by
   /// itself, but this one's packet id must first be released in the inbox.
   codec::ReasonCode validate_resent() const { return judge(workspace_->publish); }
+  /// Returns the reason to refuse a well-formed publish, or `success` if it is acceptable.
+  codec::ReasonCode judge(const codec::PublishView& publish) const;
   /// Returns the packet ids for which PUBREL has arrived. Commit them at once, then call released()
   /// for each. If the broker refuses a publish that the inbox has already recorded (inbox::Accept),
   /// release its id in the inbox before sending the ack.
@@ -555,7 +557,6 @@ class Session {
   bool repeats_oldest(const codec::PublishView& publish) const;
   bool repeats_while_blocked(const codec::Frame& frame, std::string_view waiting,
                              std::size_t& oldest) const;
-  codec::ReasonCode judge(const codec::PublishView& publish) const;
   codec::ReasonCode judge_topic(std::string_view topic) const;
   void on_ack(codec::PacketType type, std::uint16_t packet_id, codec::ReasonCode reason,
               mqtt::TimeMs now_ms);

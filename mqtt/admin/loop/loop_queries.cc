@@ -10,6 +10,7 @@
 #include "mqtt/admin/known_tenants.h"
 #include "mqtt/admin/loop/backfill_queries.h"
 #include "mqtt/admin/loop/journal_queries.h"
+#include "mqtt/admin/loop/publish_queries.h"
 #include "mqtt/admin/loop/story_queries.h"
 #include "mqtt/admin/loop/traffic_queries.h"
 #include "mqtt/admin/loop/trial_queries.h"
@@ -26,6 +27,7 @@
 #include "mqtt/broker/loop/loop_rights.h"
 #include "mqtt/broker/monitoring/stories.h"
 #include "mqtt/broker/monitoring/traffic.h"
+#include "mqtt/broker/publishing/stand_ins.h"
 #include "mqtt/broker/queues/declared_queues.h"
 #include "mqtt/broker/streams/declared_streams.h"
 #include "mqtt/broker/streams/histories.h"
@@ -292,6 +294,15 @@ Part LoopQueries::part(const ListWaits& question, const std::string& resume) {
     name = (name.empty() ? "(no client id)" : name) + " " + text_of(connection.peer());
     found.waits.push_back({node_.id(), "client", std::move(name), waits_ms, reason});
   });
+  if (!next.empty()) return {std::move(found), std::move(next)};
+  for (const broker::StandIns::Wait& one : broker_.stand_ins().waits()) {
+    const mqtt::TimeMs waits_ms = now_ms - std::min(now_ms, one.session.blocked_ms());
+    if (waits_ms < kLongMs || found.waits.size() >= rows_of(question.limit)) continue;
+    found.waits.push_back({node_.id(),
+                           one.origin == broker::Origin::delayed ? "delayed" : "publish",
+                           std::string(one.tenant).append(" ").append(one.topic), waits_ms,
+                           wait_of(one.session, broker_)});
+  }
   return {std::move(found), std::move(next)};
 }
 
@@ -585,7 +596,9 @@ void LoopQueries::execute(const Question& command, std::function<void(Answer)> d
     return read_journal(broker_.journal(), *read, done);
   if (const auto* line = command.get_if<ShowTimeline>())
     return read_timeline(broker_.journal(), *line, node_, done);
-  if (call_receipts(command, done) || call_fleet(command, done)) return;
+  if (publish_messages(broker_, command, node_, done) || call_receipts(command, done) ||
+      call_fleet(command, done))
+    return;
   const auto told = [done = std::move(done)](const Result<std::string>& result) {
     result ? done(Done{*result}) : done(Refused{result.error().message});
   };

@@ -32,6 +32,7 @@
 #include "mqtt/broker/publishing/held_publishes.h"
 #include "mqtt/broker/publishing/inbox_inserts.h"
 #include "mqtt/broker/publishing/node_deliveries.h"
+#include "mqtt/broker/publishing/operator_publishes.h"
 #include "mqtt/broker/publishing/presence_events.h"
 #include "mqtt/broker/publishing/publish_admission.h"
 #include "mqtt/broker/publishing/queue_intents.h"
@@ -108,7 +109,9 @@ struct BrokerParts {
   ClientPublishes client_publishes{
       loop, {connections, traffic, tenant_limits, direct, open, nodes, publishes, held, ingress}};
   Wills wills{loop, tenant_limits, evacuation, ingress};
-  DueMessages due{loop, ingress};
+  StandIns stand_ins{loop, lease, nodes, ingress};
+  OperatorPublishes operator_publishes{loop, traffic, tenant_limits, stand_ins};
+  DueMessages due{loop, queues, stand_ins};
   QueueIntents intents{loop, queues, appends, due};
   PresenceEvents presence{loop, lease, ingress};
   Subscriptions subscriptions{

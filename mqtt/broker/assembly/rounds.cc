@@ -51,6 +51,8 @@ void Rounds::tick(std::uint64_t now_us) {
   parts_.connections.wake_rested();
   parts_.inserts.tick();
   parts_.ingress.tick();
+  parts_.stand_ins.tick();
+  parts_.operator_publishes.tick();
   parts_.due.tick();
   parts_.appends.tick();
   parts_.receipts.tick();
@@ -71,7 +73,8 @@ void Rounds::tick(std::uint64_t now_us) {
 
 /// True while something is under way whose deadline or retry depends on ticks.
 bool Rounds::needs_ticks() const {
-  return !is_idle() || !parts_.lease.may_act() || parts_.held.size() > 0 || !parts_.due.empty() ||
+  return !is_idle() || !parts_.lease.may_act() || parts_.held.size() > 0 ||
+         !parts_.stand_ins.empty() || !parts_.operator_publishes.empty() ||
          parts_.inbox.size() > 0 || !parts_.histories.empty() || !parts_.receipts.empty() ||
          !parts_.fleet_commands.empty() || loop_.is_traced();
 }
@@ -92,6 +95,7 @@ std::uint64_t Rounds::end(std::uint64_t now_us, std::uint64_t node_us) {
   parts_.attachments.follow_writes();
   parts_.inserts.send_slices();
   parts_.wills.round();
+  parts_.stand_ins.round();
   for (auto& [id, change] : parts_.held.take_due()) {
     Session* session = loop_.dispatch.find(id);
     if (session == nullptr) continue;
@@ -124,7 +128,7 @@ std::uint64_t Rounds::end(std::uint64_t now_us, std::uint64_t node_us) {
   const std::uint64_t us =
       std::min({due_us(loop_.commits.holds(), commit_us), due_us(parts_.nodes.holds(), delivery_us),
                 due_us(parts_.attachments.awaits_writes(), EarlierWrites::kLookUs),
-                due_us(rules_.is_reviewing(), 0)});
+                due_us(rules_.is_reviewing() || parts_.stand_ins.is_due(), 0)});
   return us == UINT64_MAX ? 0 : us;
 }
 
@@ -145,7 +149,7 @@ void Rounds::release_publishers() {
   if (!pressure.has_released() || !SKALD_GUARD(Guard::kPublishersGoOn)) return;
   for (Session* session : pressure.take_released()) {
     if (session->shell == nullptr) {
-      parts_.due.go_on();
+      parts_.stand_ins.wake();
       continue;
     }
     // If its buffered input pauses the client again at once, operators see that as one wait.

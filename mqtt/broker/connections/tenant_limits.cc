@@ -28,19 +28,6 @@ constexpr session::Limits kSinkLimits{.max_packet_size = codec::kMaxVarint,
                                       .max_topic_levels = config::kMaxTopicLevels + 2,
                                       .output_high_water_bytes = 1 << 20};
 
-/// The publishes of all operators share a connection. So the rates of one client do not apply to
-/// it, no publish may end it, and it obeys a changed limit at once.
-session::Limits for_operators(session::Limits limits, const session::Limits& of_tenant) {
-  limits.refuses_by_ack = true;
-  limits.publishes_per_second = 0;
-  limits.bytes_in_per_second = 0;
-  limits.max_packet_size = codec::kMaxVarint;
-  limits.max_payload_bytes = std::min(of_tenant.max_payload_bytes, of_tenant.max_packet_size);
-  limits.maximum_qos = of_tenant.maximum_qos;
-  limits.retain_available = of_tenant.retain_available;
-  return limits;
-}
-
 session::Limits for_own_client(auth::ClientKind kind, session::Limits limits) {
   // A rule publishes for all clients of its tenant, so the rates of a single client do not apply.
   if (kind == auth::ClientKind::rule) {
@@ -128,8 +115,6 @@ void TenantLimits::renew(Session& session) {
   const session::Limits& before = session.limits();
   if (&before == &kSinkLimits) return;
   const session::Limits& now = of(Connection::of(session), session.tenant());
-  if (Connection::of(session).identity()->kind == auth::ClientKind::operator_)
-    return session.renew_limits(*keep(for_operators(session::limits_after(before, now), now)));
   const session::Limits*& renewed = renewed_[{&before, &now}];
   if (renewed == nullptr) renewed = keep(session::limits_after(before, now));
   session.renew_limits(*renewed);
