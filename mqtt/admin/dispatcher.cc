@@ -43,9 +43,8 @@ void Dispatcher::ask(Result<Question> question, const Origin& origin, Reply repl
   const bool plans = (request.audit && request.audit->kind == journal::Kind::command) ||
                      (question && question->consent.dry_run);
   const bool stays_here = origin.way == Origin::socket && is_edge();
-  dispatch(std::move(question),
-           {open(std::move(request)), origin.tenant, origin.way == Origin::http,
-            stays_here ? Reach::node : Reach::cluster, plans});
+  dispatch(std::move(question), {open(std::move(request)), origin.tenant,
+                                 stays_here ? Reach::node : Reach::cluster, plans});
 }
 
 bool Dispatcher::admits(const OpenClient& client) const {

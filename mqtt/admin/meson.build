@@ -2,6 +2,7 @@ subdir('operations')
 # A unit for each core that it reads, so that an edit of that core rebuilds only its queries.
 admin_units = {
   'loop_queries': [warm_unit, files('loop/journal_queries.cc', 'loop/loop_queries.cc',
+    'loop/publish_queries.cc',
     'loop/story_queries.cc', 'loop/traffic_queries.cc', 'loop/backfill_queries.cc',
     'loop/trial_queries.cc')],
   'store_queries': [warm_unit, files('store/queue_queries.cc', 'store/retained_lists.cc',

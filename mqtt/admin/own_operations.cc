@@ -157,41 +157,9 @@ bool OwnOperations::admits(const std::string& tenant, const Reply& reply) const 
   return known.ok();
 }
 
-/// The connection lingers after a request by HTTP, because a backend soon sends the next one.
-void OwnOperations::publish(const std::string& tenant, std::span<Message> messages,
-                            const Requester& by, AnswerOf answer_of) {
-  if (!admits(tenant, by.reply)) return;
-  std::vector<client::Publisher::Message> outgoing;
-  outgoing.reserve(messages.size());
-  for (Message& one : messages) outgoing.push_back(std::move(one).outgoing());
-  publishers_.publish(tenant, std::move(outgoing), by.by_http,
-                      [reply = by.reply, answer_of = std::move(answer_of)](const auto& outcomes) {
-                        reply(answer_of(outcomes));
-                      });
-}
-
 template <>
 void OwnOperations::handle(OpenClient&, const Requester& by) {
   by.reply(Refused{"this needs a tenant, and a program on the node's own machine"});
-}
-
-template <>
-void OwnOperations::handle(Publish& command, const Requester& by) {
-  Message& message = command.message;
-  const bool clears = message.retain && message.payload.empty();
-  const auto retained = clears ? node_.retained() : nullptr;
-  const mqtt::PublicationRef* old =
-      retained ? retained->find(command.tenant, message.topic) : nullptr;
-  const mqtt::TimeMs expiry_ms = old != nullptr ? (*old)->info().expiry_ms : 0;
-  const bool replaces = old != nullptr && (expiry_ms == 0 || expiry_ms > node_.now_ms());
-  publish(command.tenant, {&message, 1}, by, [clears, replaces](const auto& outcomes) {
-    return answer_to_publish(outcomes.front(), clears, replaces);
-  });
-}
-
-template <>
-void OwnOperations::handle(PublishBatch& command, const Requester& by) {
-  publish(command.tenant, command.messages, by, answer_to_batch);
 }
 
 void OwnOperations::end_session(const ClientName& name, bool is_known, const Reply& reply) {
@@ -375,12 +343,10 @@ void OwnOperations::run(Question question, const Requester& by) {
 void OwnOperations::stop() {
   is_stopped_ = true;
   clients_.clear();
-  publishers_.close();
 }
 
 void OwnOperations::tick() {
   std::erase_if(clients_, [](const auto& one) { return !one->tick(); });
-  publishers_.tick();
 }
 
 }  // namespace skald::admin

@@ -4,19 +4,16 @@
 
 #include <map>
 #include <memory>
-#include <span>
 #include <string>
 #include <vector>
 
 #include "mqtt/admin/calls.h"
 #include "mqtt/admin/host.h"
-#include "mqtt/admin/operations/message.h"
 #include "mqtt/admin/operations/problems.h"
 #include "mqtt/admin/operations/users.h"
 #include "mqtt/admin/planning.h"
 #include "mqtt/admin/status_rounds.h"
 #include "mqtt/client/operator_client.h"
-#include "mqtt/client/publishers.h"
 
 namespace skald::admin {
 
@@ -24,11 +21,10 @@ namespace skald::admin {
 struct Requester {
   Reply reply;
   std::string tenant{};  ///< to which its token is confined, if any
-  bool by_http = false;
   Reach reach = Reach::cluster;
   bool plans = false;  ///< the command needs a plan before it is carried out
 
-  Requester with(Reply other) const { return {std::move(other), tenant, by_http, reach, plans}; }
+  Requester with(Reply other) const { return {std::move(other), tenant, reach, plans}; }
 };
 
 /// True if `name` is well-formed, or is empty, which means the default tenant.
@@ -41,7 +37,7 @@ class OwnOperations {
  public:
   /// All four must outlive this object.
   OwnOperations(const Node& node, Host& host, Calls& calls, StatusRounds& status)
-      : node_(node), host_(host), calls_(calls), status_(status), publishers_(host.streams()) {}
+      : node_(node), host_(host), calls_(calls), status_(status) {}
 
   /// Both require a question of their Handler::Way that has passed prepare().
   void run(Question question, const Requester& by);
@@ -56,8 +52,6 @@ class OwnOperations {
   void stop();
 
  private:
-  using AnswerOf = std::function<Answer(const std::vector<client::Publisher::Outcome>&)>;
-
   /// Specialised for each operation of Handler::admin.
   template <class Operation>
   void handle(Operation& operation, const Requester& by);
@@ -65,8 +59,6 @@ class OwnOperations {
   void with_next_clients(Command command, const Reply& reply);
   void mute(const SomeProblems& which, std::uint32_t seconds, const Reply& reply);
   bool admits(const std::string& tenant, const Reply& reply) const;
-  void publish(const std::string& tenant, std::span<Message> messages, const Requester& by,
-               AnswerOf answer_of);
   void end_session(const ClientName& name, bool is_known, const Reply& reply);
   Status reserve_records(const Question& command, const records::Changes& changes, Requester& by);
 
@@ -74,7 +66,6 @@ class OwnOperations {
   Host& host_;
   Calls& calls_;
   StatusRounds& status_;
-  client::Publishers publishers_;
   std::vector<std::unique_ptr<client::OperatorClient>> clients_;
   /// The growth of each tenant's records by the commands that are under way.
   std::multimap<std::string, std::weak_ptr<const tenant::Amount>> reserved_;

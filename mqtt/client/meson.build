@@ -1,4 +1,4 @@
 client_lib = static_library('skald_client',
-  files('client.cc', 'operator_client.cc', 'operator_task.cc', 'publisher.cc', 'publishers.cc'),
+  files('client.cc', 'operator_client.cc', 'operator_task.cc'),
   include_directories: root, implicit_include_directories: false, dependencies: [codec, config])
 client = declare_dependency(link_with: client_lib, dependencies: [codec, config])

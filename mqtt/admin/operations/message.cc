@@ -5,15 +5,12 @@
 #include "mqtt/admin/operations/topics.h"
 #include "mqtt/auth/base64.h"
 #include "mqtt/codec/limits.h"
-#include "mqtt/codec/reasons.h"
 #include "mqtt/codec/utf8.h"
 #include "mqtt/codec/writer.h"
 
 namespace skald::admin {
 
 namespace {
-
-using Outcome = client::Publisher::Outcome;
 
 bool is_property_text(std::string_view text) {
   return text.size() <= UINT16_MAX && codec::is_mqtt_string(text);
@@ -37,22 +34,6 @@ Status check_properties(const Message& message) {
       return Error{"each name and value in user_properties must be text of at most 65535 bytes"};
   }
   return {};
-}
-
-/// Empty if the message is published.
-std::string failure_of(const Outcome& outcome) {
-  switch (outcome.state) {
-    case Outcome::State::unsent:
-      return "the node takes no messages now, so it is not published";
-    case Outcome::State::unanswered:
-      return "the node does not answer; the message may be published all the same";
-    case Outcome::State::sent:
-    case Outcome::State::answered:
-      break;
-  }
-  if (!codec::is_error(outcome.reason)) return {};
-  return std::string("the node refuses it: ") + codec::name(outcome.reason) +
-         (outcome.why.empty() ? "" : " (" + outcome.why + ")");
 }
 
 }  // namespace
@@ -92,7 +73,7 @@ Status Message::check() {
   return check_properties(*this);
 }
 
-client::Publisher::Message Message::outgoing() && {
+std::string Message::properties() const {
   using codec::Property;
   std::string properties;
   const auto put = [&properties](Property id, std::string_view value) {
@@ -109,36 +90,7 @@ client::Publisher::Message Message::outgoing() && {
     codec::put_string(one.name, properties);
     codec::put_string(one.value, properties);
   }
-  return {std::move(topic),
-          std::move(payload),
-          std::move(properties),
-          static_cast<std::uint32_t>(message_expiry_s),
-          static_cast<codec::QoS>(qos),
-          retain};
-}
-
-Answer answer_to_publish(const Outcome& outcome, bool clears, bool replaces) {
-  if (std::string failure = failure_of(outcome); !failure.empty())
-    return Refused{std::move(failure)};
-  if (outcome.state == Outcome::State::sent) return Done{"published; QoS 0 has no acknowledgement"};
-  if (clears)
-    return Done{replaces ? "the retained message is cleared" : "the topic had no retained message"};
-  const bool nobody = outcome.reason == codec::ReasonCode::no_matching_subscribers;
-  return Done{nobody ? "published; nobody has subscribed to the topic" : "published"};
-}
-
-BatchPublished answer_to_batch(std::span<const Outcome> outcomes) {
-  BatchPublished answer;
-  for (std::size_t index = 0; index < outcomes.size(); ++index) {
-    const Outcome& one = outcomes[index];
-    if (std::string failure = failure_of(one); !failure.empty()) {
-      answer.failed.push_back({index, std::move(failure), one.state == Outcome::State::unanswered});
-      continue;
-    }
-    ++answer.published;
-    answer.without_subscribers += one.reason == codec::ReasonCode::no_matching_subscribers;
-  }
-  return answer;
+  return properties;
 }
 
 }  // namespace skald::admin

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "mqtt/admin/operations/operation.h"
-#include "mqtt/client/publisher.h"
 
 namespace skald::admin {
 
@@ -37,16 +36,11 @@ struct Message {
 
   bool operator==(const Message&) const = default;
   Parameters parameters();
-  /// Decodes base64, and rejects all that would make a PUBLISH malformed. That would end the
-  /// connection which other requests share. It may be called again.
+  /// Decodes base64, and rejects all that would make a PUBLISH malformed. It may be called again.
   Status check();
-  /// Requires: check() has passed.
-  client::Publisher::Message outgoing() &&;
+  /// As codec::PublishHead::forward_properties. Requires: check() has passed.
+  std::string properties() const;
 };
-
-/// The answer to the publish of one message. `clears` is set if the message is retained and empty,
-/// and `replaces` if its topic had a retained message.
-Answer answer_to_publish(const client::Publisher::Outcome& outcome, bool clears, bool replaces);
 
 struct FailedMessage {
   std::uint64_t index = 0;  ///< in the batch, from 0
@@ -61,7 +55,5 @@ struct BatchPublished {
   std::vector<FailedMessage> failed;
   SKALD_RECORD(published, without_subscribers, failed)
 };
-
-BatchPublished answer_to_batch(std::span<const client::Publisher::Outcome> outcomes);
 
 }  // namespace skald::admin

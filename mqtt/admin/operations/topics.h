@@ -36,7 +36,8 @@ struct Publish {
           "removes the topic's retained message. Send a binary payload as the body, as "
           "application/octet-stream.",
       .role = config::Role::publish,
-      .confinement = Confinement::by_tenant};
+      .confinement = Confinement::by_tenant,
+      .handler = {Handler::first_loop}};
 
   std::string tenant;
   Message message;
@@ -60,7 +61,8 @@ struct PublishBatch {
           "is "
           "invalid, none is published. The node may still refuse single ones, so check `failed`.",
       .role = config::Role::publish,
-      .confinement = Confinement::by_tenant};
+      .confinement = Confinement::by_tenant,
+      .handler = {Handler::first_loop}};
 
   std::string tenant;
   std::vector<Message> messages;

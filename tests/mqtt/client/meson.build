@@ -1,1 +1,1 @@
-client_tests = files('client_test.cc', 'publisher_test.cc')  # a part of the test 'bridge'
+client_tests = files('client_test.cc')  # a part of the test 'bridge'
