@@ -19,6 +19,19 @@
 
 namespace skald::stores {
 
+/// Calls visit(name, its escaped form within `text`) for each name that config::quoted() has made.
+void each_quoted(std::string_view text, auto visit) {
+  for (std::size_t at = text.find('"'); at < text.size(); at = text.find('"', at + 1)) {
+    const std::size_t begin = ++at;
+    std::string name;
+    for (; at < text.size() && text[at] != '"'; ++at) {
+      at += text[at] == '\\' && at + 1 < text.size();
+      name.push_back(text[at]);
+    }
+    visit(name, text.substr(begin, at - begin));
+  }
+}
+
 class ErasureMatch {
  public:
   ErasureMatch(const std::string& tenant, const inbox::ErasureTarget& target)
@@ -61,17 +74,11 @@ class ErasureMatch {
   bool has_any(std::string_view id, std::string_view user, std::string_view name) const {
     return has_client(id, user) || (!name.empty() && has_topic(name));
   }
-  /// True if the text of a problem quotes (problem::shown()) a client, user or topic of the target.
+  /// True if the text of a problem quotes a client, user or topic of the target.
   bool is_quoted_in(std::string_view text) const {
-    for (std::size_t at = text.find('"'); at < text.size(); at = text.find('"', at + 1)) {
-      std::string name;
-      for (++at; at < text.size() && text[at] != '"'; ++at) {
-        at += text[at] == '\\' && at + 1 < text.size();
-        name.push_back(text[at]);
-      }
-      if (has_any(name, name, name)) return true;
-    }
-    return false;
+    bool found = false;
+    each_quoted(text, [&](std::string_view name, auto) { found |= has_any(name, name, name); });
+    return found;
   }
   /// Judging a topic takes about as long as reading so many bytes.
   std::size_t cost_of(std::string_view name) const { return filters_.size() * (16 + name.size()); }

@@ -182,12 +182,6 @@ class ErasureSearch {
 
   bool matches(const mqtt::PublicationView& message) {
     cost_bytes_ += match_.cost_of(message.topic);
-    if (!question_.problems_of.empty()) {
-      journal::Event event;
-      return journal::kFormat.read(message.payload, event) &&
-             event.kind <= journal::Kind::resolved && event.tenant == question_.problems_of &&
-             match_.is_quoted_in(event.text);
-    }
     if (match_.has(message)) return true;
     if (match_.cannot_judge(message)) cannot_search(ErasureMatch::kUnjudged);
     return false;
@@ -273,11 +267,36 @@ class ErasureSearch {
     std::vector<queue::Offset> found;
     mqtt::PublicationView message;
     for (Reader in(messages); !in.rest().empty() && mqtt::read_publication(in, message); ++offset) {
-      if (!matches(message)) continue;
-      queue::make_placeholder(messages, message);
-      found.push_back(offset);
+      if (!question_.problems_of.empty()) {
+        if (mask_names(messages, message.payload)) found.push_back(offset);
+      } else if (matches(message)) {
+        queue::make_placeholder(messages, message);
+        found.push_back(offset);
+      }
     }
     return found;
+  }
+
+  /// An entry of the journal stays, but the names that clients have chosen become stars: all in a
+  /// problem that quotes the target, and the sampled topics that a command's losses quote. Returns
+  /// true if it has changed `entry`, which lies within `block`.
+  bool mask_names(std::string& block, std::string_view entry) {
+    journal::Event event;
+    if (!journal::kFormat.read(entry, event)) return false;
+    cost_bytes_ += match_.cost_of(event.text);
+    std::string_view text = entry.substr(entry.find(event.text), event.text.size());
+    const bool is_problem = event.kind <= journal::Kind::resolved &&
+                            event.tenant == question_.problems_of && match_.is_quoted_in(text);
+    if (!is_problem && event.kind != journal::Kind::command) return false;
+    if (!is_problem) text.remove_prefix(std::min(text.size(), text.find(" on \"")));
+    bool has_changed = false;
+    each_quoted(text, [&](std::string_view name, std::string_view place) {
+      if (place.find_first_not_of('*') == place.npos || !(is_problem || match_.has_topic(name)))
+        return;
+      std::fill_n(block.begin() + (place.data() - block.data()), place.size(), '*');
+      has_changed = true;
+    });
+    return has_changed;
   }
 
   void replace_block(std::uint64_t birth, std::uint64_t blanks, queue::Blank::Block block) {

@@ -9,6 +9,38 @@
 namespace skald::broker::service_test {
 namespace {
 
+BOOST_AUTO_TEST_CASE(a_large_read_pauses_only_its_own_line) {
+  using Turns = stores::ReadTurns;
+  Turns turns;
+  std::uint64_t now_us = 0;
+  std::string order;
+  const auto add = [&](const std::string& tenant, Turns::Scan scan, std::size_t bytes) {
+    const auto step = [&order, tenant, bytes](std::uint64_t waited_us) {
+      order += tenant + std::to_string(waited_us / 1000) + " ";
+      return bytes;
+    };
+    turns.add(tenant, scan, step, now_us);
+  };
+  const auto run = [&] { return turns.run([&now_us] { return now_us; }); };
+  for (int i = 0; i < 2; ++i) {
+    add("a", Turns::Scan::stream, Turns::kRoundBytes + 100 * Turns::kPauseBytes);
+    add("b", Turns::Scan::stream, 1);
+  }
+  BOOST_TEST(run() == 1U);
+  BOOST_TEST(order == "a0 ");
+  add("a", Turns::Scan::query, 1);
+  BOOST_TEST(run() / 1000 == 100U);
+  BOOST_TEST(std::exchange(order, "") == "a0 b0 a0 b0 ");
+  now_us = 99'000;
+  run();
+  BOOST_TEST(order == "");
+  now_us = 100'000;
+  run();
+  BOOST_TEST(order == "a100 ");
+  now_us = 200'000;
+  BOOST_TEST(run() == 0U);
+}
+
 BOOST_AUTO_TEST_CASE(routes_are_rebuilt_when_dist_is_reopened) {
   World world;
   MqttConnection& reader = world.connect(world.stage.session("r", kHour));
