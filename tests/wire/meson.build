@@ -35,7 +35,7 @@ wire_tests = {
             'api_test', 'https_test', 'openapi_test', 'roles_test', 'page_test', 'actors_test',
             'declared_queues_test', 'tenant_tokens_test', 'cleaning_test', 'usage_test',
             'retries_test', 'delayed_test', 'receipts_test', 'journal_test', 'erase_test',
-            'send_many_test', 'operator_logins_test', 'drops_test'],
+            'send_many_test', 'operator_logins_test', 'drops_test', 'floods_test'],
   'clients': ['stock_test', 'transports_test', 'browser_test', 'client_patterns_test',
               'workers_test', 'clouds_test', 'applications_test'],
   'streams': ['streams_test', 'history_test', 'replay_clients_test', 'changes_test'],
