@@ -9,7 +9,7 @@ from tests.wire.admin.operator_logins_test import ISSUER, claims
 from tests.wire.admin.served import Served
 from tests.wire.auth.stored_users import add
 from tests.wire.auth.tokens import SECRET, token
-from tests.wire.harness import OWN, folder, main, slow
+from tests.wire.harness import OWN, folder, main, memory, slow
 from tools.testbed import check, ctl, equal, until
 
 
@@ -67,6 +67,7 @@ def flood_the_journal(broker, secret_of):
 
 
 @slow
+@memory(64)
 @OWN
 def test_one_token_from_many_addresses_displaces_nothing_in_the_journal():
     with Served() as broker:
@@ -81,6 +82,7 @@ def test_one_token_from_many_addresses_displaces_nothing_in_the_journal():
 
 
 @slow
+@memory(64)
 @OWN
 def test_many_persons_of_one_tenant_displace_nothing_in_the_journal():
     with behind_a_proxy() as broker:
