@@ -43,9 +43,7 @@ void LastValues::keep(std::string_view tenant, std::string_view client_id, std::
       publisher && !publisher->given ? publisher : nullptr,
       ++last_number_};
   const std::size_t bytes = memory_of(value);
-  const std::string_view user =
-      publisher ? whole_characters(publisher->user, Sampler::kTextMax) : "";
-  pool_.put(std::move(key), {tenant, user, client_id}, std::move(value), bytes);
+  pool_.put(std::move(key), {tenant, client_id}, std::move(value), bytes);
 }
 
 void LastValues::trim(std::size_t bytes_max, mqtt::TimeMs now_ms) {
