@@ -4,8 +4,8 @@ import http.client
 import json
 import pathlib
 import sys
+import time
 
-from tests.wire.admin.operator_logins_test import ISSUER, claims
 from tests.wire.admin.served import Served
 from tests.wire.auth.stored_users import add
 from tests.wire.auth.tokens import SECRET, token
@@ -13,12 +13,18 @@ from tests.wire.harness import OWN, folder, main, memory, slow
 from tools.testbed import check, ctl, equal, until
 
 
+def person(name, **more):
+    return token(iss="company", aud="skald", sub=name, role="operate", exp=int(time.time()) + 600,
+                 **more)
+
+
 @contextlib.contextmanager
 def behind_a_proxy():
     with folder() as place:
         key = pathlib.Path(place, "key")
         key.write_text(SECRET, encoding="ascii")
-        with Served(admin=ISSUER + f'login_key_file = "{key}"\n') as broker:
+        with Served(admin='login_issuer = "company"\nlogin_audience = "skald"\n'
+                          f'login_key_file = "{key}"\n') as broker:
             yield broker
 
 
@@ -41,7 +47,7 @@ def test_malformed_tokens_of_a_stranger_keep_no_operator_out():
         # A slow machine may never reach the limit of a second. A unit test does, in virtual time.
         for number in range(5):
             check({*statuses(broker, 2, "eyJ.a.b", 220)} <= {401, 503}, "the stranger is refused")
-            equal([*statuses(broker, 3, token(**claims(jti=number)))], [200], "a fresh token")
+            equal([*statuses(broker, 3, person("kim", jti=number))], [200], "a fresh token")
 
 
 def flood_the_journal(broker, secret_of):
@@ -58,12 +64,12 @@ def flood_the_journal(broker, secret_of):
 
     blue_is_refused("blue-before")
     for address in range(100, 200):
-        equal({*statuses(broker, address, secret_of(address), 100, "disconnect", {"id": "x" * 1000})},
-              {409})
+        secret = secret_of(address)
+        equal({*statuses(broker, address, secret, 100, "disconnect", {"id": "x" * 1000})}, {409})
     blue_is_refused("blue-after")
     oldest = broker.ask("journal", newest_first="false", limit=20)
     check("blue-before" in str(oldest), "the journal has lost the other tenant's entry")
-    check("x" * 900 in str(broker.ask("journal", newest_first="true", limit=20)), "the flood shows")
+    check(is_journaled("x" * 900), "the flood shows, too")
 
 
 @slow
@@ -86,7 +92,7 @@ def test_one_token_from_many_addresses_displaces_nothing_in_the_journal():
 @OWN
 def test_many_persons_of_one_tenant_displace_nothing_in_the_journal():
     with behind_a_proxy() as broker:
-        flood_the_journal(broker, lambda number: token(**claims(sub=f"p{number}", tenant="red")))
+        flood_the_journal(broker, lambda number: person(f"p{number}", tenant="red"))
 
 
 if __name__ == "__main__":
