@@ -331,7 +331,7 @@ constexpr KindInfo kKinds[] = {
    "a stream",
    "One topic fills its partition, which erases the history of the other topics there early.",
    "`skald ctl busiest` names the client, and `skald ctl streams --json` shows the partitions.",
-   "Stop or limit that client, or raise the stream's `max_bytes`."},
+   "Stop that client, limit `stored-bytes-per-second` in its role, or raise `max_bytes`."},
   {Kind::stream_too_large, "stream_too_large", Severity::warning, lasting(5),
    "a stream",
    "The stream cannot roll over, so it will fill its tenant's total, and publishes to all the "

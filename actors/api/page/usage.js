@@ -23,7 +23,8 @@ function full(one) {
 
 /** A stream is listed by its partitions, as NAME/INDEX. */
 function holder({kind, tenant, name}) {
-  const href = {queue: to("queues", {tenant, name}), stream: to("flow", {kind, tenant, name: name.split("/")[0]})}[kind];
+  const queue = to("queues", {tenant, name});
+  const href = {queue, births: queue, stream: to("flow", {kind, tenant, name: name.split("/")[0]})}[kind];
   return el("a", {href: href ?? to("client", {tenant, id: name})}, clientName({tenant, id: name}));
 }
 

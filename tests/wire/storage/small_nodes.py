@@ -58,6 +58,14 @@ class SmallNodes(contextlib.ExitStack):
         node, self.nodes[index] = self.nodes[index], None
         node.kill()
 
+    @contextlib.contextmanager
+    def uncounted(self, index):
+        """Within the body, an absent node does not limit the room, as after a long absence."""
+        name = self.cluster.configs[index].name
+        self.ctl("drain", name, "--yes")
+        yield
+        self.ctl("drain", name, "--off")
+
     def ctl(self, *arguments):
         return ctl(self.disks[0].data, *arguments)
 

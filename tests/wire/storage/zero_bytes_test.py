@@ -112,7 +112,8 @@ def misses_more_than_fits(size):
         site.kill(2)
         site.disks[2].fill_up()
         missed = RESERVE // MB + 10
-        site.store("jobs", missed)
+        with site.uncounted(2):
+            site.store("jobs", missed)
         site.start(2, wait=False)
         until(lambda: site.nodes[2].logged("stays behind|No space left"), "it has no room",
               paced(missed))
@@ -145,7 +146,8 @@ def test_a_snapshot_takes_the_room_of_the_data_that_it_replaces():
     with SmallNodes(240, 240, 160) as site:
         site.store("jobs", 60)
         site.kill(2)
-        site.store("jobs", 20)
+        with site.uncounted(2):
+            site.store("jobs", 20)
         until(lambda: max(site.used(0), site.used(1)) < 95 * MB, "the logs are cut", 60)
         site.start(2, wait=False)
         until(lambda: site.nodes[2].logged("discards its outdated data"), "it makes room", 30)
