@@ -55,6 +55,17 @@ BOOST_AUTO_TEST_CASE(variants_that_are_accepted) {
                      {.path = {}, .origins = "http://a"}) == accepted);
 }
 
+BOOST_AUTO_TEST_CASE(only_the_host_of_an_origin_makes_it_local) {
+  const auto is_foreign = [](const char* origin) {
+    return answer_request(changed("https://example.com", origin), {}).foreign_page;
+  };
+  for (const char* origin : {"http://localhost:8080", "https://127.0.0.1", "http://[::1]:80"})
+    BOOST_TEST(!is_foreign(origin), origin);
+  for (const char* origin : {"null", "http://localhost.example.com", "http://127.0.0.1.example.com",
+                             "http://localhost:80@example.com"})
+    BOOST_TEST(is_foreign(origin), origin);
+}
+
 BOOST_AUTO_TEST_CASE(refusals) {
   const std::string bad = "400 Bad Request";
   BOOST_TEST(outcome(changed("GET", "POST")) == bad);
