@@ -26,7 +26,7 @@ Object user_in(std::string_view record, const Accounts& accounts) {
   set_unless_empty(values, "client_id", user.client_id);
   set_unless_empty(values, "certificate", auth::certificate_in(user.fingerprint));
   if (const auto shown = auth::certificate_in(user.fingerprint); !user.fingerprint.ends_with(shown))
-    values["listeners"] = "of its tenant";
+    values["only_own_listeners"] = "true";
   if (user.old_until_ms > accounts.now_ms) {
     values["old_login_until"] = utc_text(accounts.wall.of(user.old_until_ms));
     if (user.keeps_old_until_end) values["until_end"] = "true";

@@ -3,7 +3,7 @@ import os
 import pathlib
 
 from tests.wire.harness import OWN, main, memory, slow
-from tools.testbed import Configured, WireError, check, equal
+from tools.testbed import Configured, WireError, check, equal, until
 from tools.testbed.packets import connect, puback, publish, suback, subscribe
 
 LISTENER = "[[listener]]\nport = 0\n"
@@ -31,7 +31,7 @@ def test_sinks_and_services_take_their_part_from_the_clients():
                    '[[sink]]\nname = "s"\ntype = "http"\nurl = "http://127.0.0.1:1/"\n'
                    'filter = "a"\n')
         node.hang_up()
-        check(node.samples("skald_connections_limit")[0] <= 824 - 108, "after a reload")
+        until(lambda: node.samples("skald_connections_limit") == [712], "a lower limit")
 
 
 @slow
