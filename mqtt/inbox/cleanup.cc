@@ -148,6 +148,7 @@ bool StateMachine::clean_streams(Work& work, const Clean& clean, Cleaned& done) 
     call_stream(work, {prefix, clean.selection.tenant, name_of(prefix).client_id},
                 deletes ? stream::Operation(stream::Delete{}) : stream::Purge{});
   }
+  if (deletes && goes_on()) streams_.write_off(clean.selection.tenant);
   return goes_on();
 }
 

@@ -50,6 +50,14 @@ void Machine::tick(Step& step) {
   recent_.write(step.writes, Step::kWritesMax, step.now_ms, step.level);
 }
 
+void Machine::write_off(std::string_view tenant) {
+  for (const auto& [prefix, entry] : entries_) {
+    if (entry->tenant != tenant || entry->partition.declaration().is_alive()) continue;
+    entry->is_written_off = true;
+    count(*entry, true);
+  }
+}
+
 void Machine::finish(Step& step, Entry& entry) {
   const bool stays = entry.partition.retain(step);
   count(entry, stays);
@@ -59,14 +67,16 @@ void Machine::finish(Step& step, Entry& entry) {
 /// Brings usages_ and due_ up to date, or takes the entry out of them.
 void Machine::count(Entry& entry, bool stays) {
   // A command for a stream that does not exist must not make its tenant known.
-  if (!stays && entry.counted.partitions == 0) return;
+  if (!stays && entry.counted.partitions == 0 && !entry.is_written_off) return;
   const Partition& partition = entry.partition;
   const bool is_stream = partition.index() == 0 && partition.declaration().is_alive();
   const Settings& settings = partition.declaration().settings;
-  const Usage now = stays ? Usage{is_stream, 1, partition.bytes(),
-                                  partition.log().memory() + partition.declaration().filter_bytes(),
-                                  is_stream ? settings.limits.max_bytes : 0}
-                          : Usage{};
+  entry.is_written_off &= !partition.declaration().is_alive();
+  const Usage now = stays && !entry.is_written_off
+                        ? Usage{is_stream, 1, partition.bytes(),
+                                partition.log().memory() + partition.declaration().filter_bytes(),
+                                is_stream ? settings.limits.max_bytes : 0}
+                        : Usage{};
   if (!entry.is_journal) {
     Usage& usage = *usages_.of(entry.tenant);
     for (const auto part :

@@ -37,6 +37,9 @@ class Machine {
     if (find(prefix) != nullptr) entries_.at(prefix)->partition.blank(step, blank);
   }
   void tick(Step& step);
+  /// Takes the records of a deleted tenant's deleted streams out of usages(), so that the next
+  /// tenant of its name does not pay for them. They are still erased at their time.
+  void write_off(std::string_view tenant);
   /// The time at which the leader must propose a Tick, with the Trims that are due.
   std::optional<std::uint64_t> next_due_ms() const;
   /// The prefixes of partitions, by time.
@@ -82,6 +85,7 @@ class Machine {
     const std::string tenant;
     const bool is_journal = tenant == kJournalTenant;
     Partition partition;
+    bool is_written_off = false;
     Usage counted;                         // its contribution to usages_
     std::optional<std::uint64_t> due_ms;   // its key in due_
     std::optional<std::uint64_t> trim_ms;  // the same for trims_

@@ -81,6 +81,10 @@ void LoopRules::forget_ended_tenants(const records::Table& table) {
     loop_.tracer.forget(tenant);
     parts_.sys.forget(tenant);
   }
+  for (std::size_t i = 0; !ended.empty() && i < parts_.connections.size(); ++i) {
+    Connection& one = parts_.connections.at(i);
+    one.has_lost_tenant |= one.identity() && ended.contains(one.identity()->tenant);
+  }
   const auto is_gone = [&](std::string_view tenant) {
     return ended.contains(tenant) || loop_.authority.is_deleted(tenant);
   };

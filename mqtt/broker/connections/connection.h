@@ -160,6 +160,7 @@ class Connection : public LoopClient, public TimingWheel::Timer {
   bool tried_again = false;   // CONNECT is being retried; its refusal is already logged
   // Its will is retained, and it has chosen its own client id.
   bool has_named_status = false;
+  bool has_lost_tenant = false;  // the tenant was deleted, and its name may have a new owner
   // The number of times that this client id was taken over in quick succession
   // (mqtt/inbox/takeover_loop.h).
   std::uint16_t takeovers = 0;

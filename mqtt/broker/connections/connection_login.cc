@@ -91,6 +91,7 @@ bool Connection::close_if_barred() {
   }
   const char* why = transport_.why_untrusted();
   if (why == nullptr && who) why = loop().authority.why_barred(*who, client_id(), peer_);
+  if (why == nullptr && has_lost_tenant) why = "the tenant is deleted";
   if (why != nullptr) {
     close(codec::ReasonCode::not_authorized, End::not_authorized, why);
     return true;

@@ -151,7 +151,7 @@ void EndReports::remember(const Connection& connection) {
                   .port = connection.peer().port,
                   .end = session.end()};
   if (refused == nullptr) {
-    if (loop_.authority.is_deleted(session.tenant())) return;
+    if (connection.has_lost_tenant || loop_.authority.is_deleted(session.tenant())) return;
     episode.counts = connections_.counts(connection.position);
     return stories_.add(session.tenant(), id, std::move(episode));
   }
