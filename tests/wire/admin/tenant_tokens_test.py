@@ -44,9 +44,9 @@ CONFINED = {
 }
 
 
-def populate(site, tenant, mark):
+def populate(site, tenant, mark, exists=False):
     """All tenants have the same names, and some with their `mark`. Returns a connected client."""
-    if tenant != "default":
+    if tenant != "default" and not exists:
         site.ctl("tenant", "add", tenant)
     login = {"user_name": f"{tenant}/bob", "password": site.add("user", f"{tenant}/bob")}
     for name in ("locked", mark):
