@@ -91,7 +91,7 @@ struct Edits {
     if (q.roles == "-") saved.text += "; it has the role none, and may do nothing";
     if (!edit.roles && is_new) saved.text += "; it has no role, so " + without_roles;
     if (is_new && admits_unlisted && editor.is_deleted(q.name))
-      saved.text += "; earlier tokens and certificates with its name stay refused";
+      saved.notes.emplace_back("earlier tokens and certificates with its name stay refused");
     const Status set = set_user(edit, generates, is_new ? Exists::no : Exists::yes, keep, saved);
     if (editor.has_disabled())
       saved.text += "; it is disabled, because its roles bound its client ids";
