@@ -117,7 +117,8 @@ void Watch::forget_ended_tenants(const records::Table& records) {
 void Watch::erase_details(std::string_view tenant,
                           absl::FunctionRef<bool(std::string_view)> is_erased) {
   const auto erase = [&](auto& one) {
-    if (one.key.tenant == tenant && is_erased(one.detail)) one.detail = "its details are erased";
+    if (one.key.tenant == tenant && is_erased(shown(one.key.subject) + one.detail))
+      one.detail = "its details are erased";
   };
   tracker_.each(erase);
   std::ranges::for_each(symptoms_, erase);

@@ -53,7 +53,7 @@ class Watch {
   void add(std::vector<Symptom> symptoms);
   /// Call it once a second.
   Ready look(Readings now);
-  /// Replaces those details of the tenant's problems that quote erased names, in all its copies.
+  /// Replaces the details of the tenant's problems that are about erased names, in all its copies.
   void erase_details(std::string_view tenant, absl::FunctionRef<bool(std::string_view)> is_erased);
   /// Exchanges reports through a cluster::Cluster.
   void gossip_with(auto& cluster) {

@@ -6,13 +6,15 @@ import json
 import os
 import pathlib
 
+from tests.wire.admin.api_site import Site
+from tests.wire.admin.served import operations
 from tests.wire.auth.stored_users import add
 from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.messages import leave, quiet, work
 from tests.wire.nodes import node
 from tests.wire.streams.helpers import KEPT
 from tools.testbed import READY, Cluster, ask, check, ctl, equal, run, until
-from tools.testbed.packets import puback, publish, user
+from tools.testbed.packets import prop, puback, publish, user
 
 SET_UP = """
 [[stream]]
@@ -132,7 +134,7 @@ def test_markers_go_from_three_nodes_of_which_one_is_away():
         before, past = all_queries(data), ask(data, "history", "dev/stays/#")["messages"]
         cluster.kill(2)
 
-        command = ("erase", "--user", "gone", "--client", "gone", "--filter", "dev/gone/#",
+        command = ("erase", "--client", "gone", "--filter", "dev/gone/#",
                    "--filter", "rows/+/gone/#")
         counted = ctl(data, *command, "--dry-run")
         said = ctl(data, *command, "--yes")
@@ -154,6 +156,83 @@ def test_markers_go_from_three_nodes_of_which_one_is_away():
             quiet(client)
         check("differ" not in ctl(data, "scrub"), "the replicas are equal")
         print(f"{len(gone.all)} markers are gone; the neighbour's {len(stays.all)} are as before")
+
+
+def use_topics(site, name, secret, marks):
+    """Puts markers into topics, which samples, traces, denials and problems remember."""
+    site.ctl("role", "set", "own", "allow all dev/#", "allow all cmd/#", "allow all extra/#")
+    site.ctl("user", "change", name, "--roles", "own", "--yes")
+    site.ask("trace", id=name)
+    device = site.node.client(name, user_name=name, password=secret, clean=False, properties=KEPT,
+                              will=(f"dev/{name}/{marks.new('will topic').decode()}", b"", 1, False,
+                                    prop(0x18, 3600)))
+    device.next()  # the waiting command, which stays without an ack
+    device.subscribe((f"dev/{name}/{marks.new('filter').decode()}", 1))
+    for start in ("", "$delayed/3600/"):
+        put(device, f"{start}dev/{name}/{marks.new('topic').decode()}", b"x", retain=True)
+    put(device, f"extra/{name}/{marks.new('topic in a plan').decode()}", b"x")
+    site.ctl("role", "set", "own", "allow all dev/#", "allow all cmd/#", "--yes")
+    denied = f"not/{name}/{marks.new('denied topic').decode()}"
+    equal(device.ask(publish(denied, b"x", 1, 1)).reason, 0x87)
+    until(lambda: site.ask("trace", id=name) and denied in json.dumps(site.ask("journal")),
+          "the journal has the problem")
+    device.close()
+
+
+# Operations that need other parameters than their samples, or several.
+ASKED = {
+    "client": [{"id": "gone"}], "queue": [{"id": "gone"}, {"id": "backend"}],
+    "trace": [{"id": "gone"}], "receipt": [{"client": "gone"}, {"client": "gone", "id": "c"}],
+    "receipts": [{"id": "c"}], "retained": [{"filter": "#"}],
+    "peek": [{"name": one} for one in ("dead", "jobs", "work", "sink:down", "$delayed")],
+    "history": [{"filter": "dev/+/#"}, {"filter": "rows/#"}], "chart": [{"filter": "dev/+/#"}],
+    "topics": [{"prefix": one} for one in ("", "dev/gone/", "not/gone/")],
+    "role-set": [{"name": "own", "rules": "allow all other"}],
+    "messages": [],  # it has only those that come later
+}
+
+
+def operations_with(site, marks):
+    """Asks each operation of the program; commands by their dry run."""
+    found = {}
+    for name, method, sample in operations(site.api.document()):
+        for parameters in ASKED.get(name, [sample]):
+            more = {"dry_run": True} if method == "POST" and name != "diff" else {}
+            status, answer = site.api.call(method, name, site.tokens["operate"], **parameters, **more)
+            check(name not in ASKED or status in (200, 404, 409), f"{name}: {answer}")
+            if where := marks.found_in(json.dumps(answer).encode()):
+                found.setdefault(name, set()).update(where)
+    return found
+
+
+@slow
+@OWN
+def test_no_answer_of_any_operation_has_a_marker():
+    with Site(1, SET_UP) as site:
+        data, gone, stays = site.data(0), Markers(), Markers()
+        app = {"user_name": "app", "password": add(data, "app"), "clean": False}
+        leave(site.node.subscriber(("dev/+/data", 1), name="backend", version=4, **app))
+        secret = add(data, "gone")
+        use_everything(site.node, data, "stays", add(data, "stays"), stays)
+        use_everything(site.node, data, "gone", secret, gone)
+        worker = site.node.subscriber(("$queue/jobs", 1), **app)
+        for _ in range(2):
+            worker.send(puback(worker.next().packet_id, 0x80))
+        until(lambda: len(site.ask("history", filter="rows/#")["messages"]) == 4
+              and len(site.ask("peek", name="dead")["messages"]) == 4, "rows and dead letters")
+        use_topics(site, "gone", secret, gone)
+        before, of_neighbour = operations_with(site, gone), operations_with(site, stays)
+        equal({"busiest", "client", "denials", "history", "journal", "latest", "peek", "problems",
+               "queue", "receipt", "retained", "role-set", "topics", "trace"} - set(before), set())
+        site.ask("trace", id="gone")
+        site.ctl("erase", "--client", "gone", "--filter", "dev/gone/#", "--filter", "rows/+/gone/#",
+                 "--filter", "extra/gone/#", "--yes", "--no-wait")
+        equal(operations_with(site, gone), {})
+        after = operations_with(site, stays)
+        for name in ("history", "peek", "queue", "retained"):
+            equal(after[name], of_neighbour[name], f"the neighbour's markers in {name}")
+        check(site.ask("journal", kind="command")["entries"], "the journal has its other entries")
+        print(f"{len(gone.all)} markers are gone from {len(before)} operations")
 
 
 @OWN

@@ -209,11 +209,32 @@ def test_a_tenant_cannot_change_the_sinks_and_bridges_of_the_operator():
                 ("end", {"id": "$bridge/far"}), ("disconnect", {"id": "$bridge/far"}),
                 ("unsubscribe", {"id": "$bridge/far", "filter": "t"}),
                 ("purge", {"name": "sink:out"}), ("drop", {"name": "sink:out", "number": 1}),
+                ("purge", {"name": "$queue/sink:out"}), ("purge", {"name": "$share/sink:out/t"}),
+                ("reject", {"name": "sink:out", "number": 1}),
+                ("ban", {"kind": "client", "name": "$bridge/far"}),
+                ("send", {"client": "$bridge/far", "topic": "t"}),
+                ("send-many", {"clients": ["a", "$bridge/far"], "topic": "t", "id": "a"}),
+                ("erase", {"clients": ["$bridge/far"]}),
                 ("undeclare", {"name": "dead:out"})):
             equal(site.api.call("POST", operation, token, **parameters)[0], 403, operation)
-        site.api.call("POST", "end-sessions", token, offline="0s")
+
+        def waiting():
+            return [len(one["messages"]) + len(one.get("held", [])) for one in (
+                site.ask("peek", name="sink:out"), site.ask("queue", id="$bridge/far"))]
+        for operation, parameters in (
+                ("end-sessions", {"offline": "0s"}), ("clear", {"filter": "#"}),
+                ("kick", {"kind": "tenant", "name": "default"}), ("erase", {"filters": ["#"]})):
+            answer = {"more": True}
+            while answer.get("more"):
+                status, answer = site.api.call("POST", operation, token, **parameters)
+                equal(status, 200, f"{operation}: {answer}")
+            equal(waiting(), [1, 1], f"the operator's messages after {operation}")
+        equal(answer["unsearched"], [f"{one}, which only the operator may change" for one in
+                                     ("the queue sink:out", "the session $bridge/far")])
         check("$bridge/far" in site.ctl("route", "t"), "the bridge keeps its session")
         equal(site.api.call("POST", "requeue", token, name="dead:out")[0], 200, "dead letters")
+        site.ctl("erase", "--filter", "#", "--yes", "--no-wait")
+        equal(waiting(), [0, 0], "after the operator's own erasure")
 
 
 @OWN

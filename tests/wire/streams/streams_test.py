@@ -12,6 +12,7 @@ from tests.wire.nodes import node
 from tests.wire.streams.helpers import ALL, table
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import Node, check, ctl, elapse, equal
+from tools.testbed.files import read_file
 from tools.testbed.packets import publish
 
 
@@ -37,6 +38,29 @@ def test_the_log_tells_why_a_subscription_is_refused():
     with Lasting(table()) as broker:
         subscribe_all(broker.client(version=4), "$stream/none", codes=[0x80])
         broker.wait_for_log("no stream of this name")
+
+
+def bytes_read_by(broker):
+    return int(re.search(r"rchar: (\d+)", read_file(f"/proc/{broker.process.pid}/io")).group(1))
+
+
+@OWN
+@memory(200)
+def test_replays_that_match_nothing_load_a_large_message_once():
+    size = 4 << 20
+    with Lasting(table()) as broker:
+        writer = broker.client()
+        for _ in range(4):
+            store(writer, "s/key/large", [os.urandom(size)])
+        store(writer, "s/key/small", [b"end"])
+        broker.kill()  # empties the caches
+        reader, before = broker.client(), bytes_read_by(broker)
+        # Only the last message matches, which shows that a replay has passed the others.
+        subscribe_all(reader, *((f"$replay/past/{hours}h/s/key/small", 0) for hours in range(1, 65)),
+                      codes=[0] * 64)
+        equal([reader.next().payload for _ in range(64)], [b"end"] * 64)
+        loads = (bytes_read_by(broker) - before) // size
+        check(loads < 32, f"it has loaded {loads} large messages")
 
 
 def metric(broker, name):
