@@ -9,6 +9,8 @@
 namespace skald::broker::service_test {
 namespace {
 
+BOOST_AUTO_TEST_SUITE(read_turns)
+
 BOOST_AUTO_TEST_CASE(a_large_read_pauses_only_its_own_line) {
   using Turns = stores::ReadTurns;
   Turns turns;
@@ -40,6 +42,8 @@ BOOST_AUTO_TEST_CASE(a_large_read_pauses_only_its_own_line) {
   now_us = 200'000;
   BOOST_TEST(run() == 0U);
 }
+
+BOOST_AUTO_TEST_SUITE_END()
 
 BOOST_AUTO_TEST_CASE(routes_are_rebuilt_when_dist_is_reopened) {
   World world;

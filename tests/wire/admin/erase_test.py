@@ -198,7 +198,8 @@ def operations_with(site, marks):
     for name, method, sample in operations(site.api.document()):
         for parameters in ASKED.get(name, [sample]):
             more = {"dry_run": True} if method == "POST" and name != "diff" else {}
-            status, answer = site.api.call(method, name, site.tokens["operate"], **parameters, **more)
+            status, answer = site.api.call(method, name, site.tokens["operate"], **parameters,
+                                           **more)
             check(name not in ASKED or status in (200, 404, 409), f"{name}: {answer}")
             if where := marks.found_in(json.dumps(answer).encode()):
                 found.setdefault(name, set()).update(where)

@@ -56,8 +56,8 @@ def test_replays_that_match_nothing_load_a_large_message_once():
         broker.kill()  # empties the caches
         reader, before = broker.client(), bytes_read_by(broker)
         # Only the last message matches, which shows that a replay has passed the others.
-        subscribe_all(reader, *((f"$replay/past/{hours}h/s/key/small", 0) for hours in range(1, 65)),
-                      codes=[0] * 64)
+        replays = [(f"$replay/past/{hours}h/s/key/small", 0) for hours in range(1, 65)]
+        subscribe_all(reader, *replays, codes=[0] * 64)
         equal([reader.next().payload for _ in range(64)], [b"end"] * 64)
         loads = (bytes_read_by(broker) - before) // size
         check(loads < 32, f"it has loaded {loads} large messages")
