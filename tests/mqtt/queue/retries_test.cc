@@ -178,6 +178,22 @@ BOOST_AUTO_TEST_CASE(messages_leave_at_their_time_and_not_before) {
   BOOST_TEST((release() == "" && state().header().counters.settled == 3U));
 }
 
+BOOST_AUTO_TEST_CASE(the_users_of_one_topic_leave_claims_to_others_and_go_on_by_time) {
+  const auto line = [](std::uint64_t topic, std::uint64_t user) {
+    return DueOrder::line_of(topic << 56, user << 40);
+  };
+  delay(std::vector<std::uint64_t>(192, 1000), line(5, 1));
+  delay({3000}, line(5, 2));
+  delay({2000}, line(5, 3));
+  delay({4000}, line(6, 1));
+  wait(4000);
+  BOOST_REQUIRE(rebuild());
+  const auto& [own, consumer] = *state().consumers().begin();
+  BOOST_TEST((consumer.claims.size() == 193U && consumer.claims.back().offset == 194U));
+  settle_all(ConsumerId(own), Outcome::done);
+  BOOST_TEST(release() == "193 192");
+}
+
 BOOST_AUTO_TEST_CASE(a_line_waits_for_its_earlier_seconds_also_after_a_restart) {
   delay({4000, 1000, 3000, 3000}, 7);
   delay({3000}, 8);

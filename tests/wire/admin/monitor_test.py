@@ -10,7 +10,9 @@ import time
 from tests.wire.admin.monitored import TENANTS, Seen, hashed, of, two_tenants, user, values_of
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, Bystander, folder, main, memory, slow
-from tools.testbed import ROOT, Node, check, elapse, equal, free_ports, read_file, until, write_file
+from tests.wire.messages import publish_batches
+from tools.testbed import (ROOT, Node, ask, check, elapse, equal, free_ports, read_file, until,
+                           write_file)
 from tools.testbed.packets import (PINGREQ, PINGRESP, prop, puback, publish, suback, subscribe,
                                    unsuback, unsubscribe)
 
@@ -77,6 +79,31 @@ def test_metrics_count_what_clients_do():
         client.close()
         broker.until_metric(of("skald_clients_connected"), 0)
         broker.until_metric(of("skald_subscriptions"), 0)
+
+
+@OWN
+def test_rules_and_bridges_are_counted_apart():
+    own = ("[[bridge]]\nname = 'b'\naddresses = ['127.0.0.1:1']\ntopics = ['out out 1']\n"
+           "[[sink]]\nname = 'r'\nfilter = 'in'\ntype = 'mqtt'\n"
+           "select = \"SELECT 'row' AS topic, payload FROM messages\"\n")
+    with Seen(own, data=True) as broker:
+        client = broker.subscriber(("row", 0))
+        reasons = []
+        until(lambda: reasons.extend(publish_batches(client, [("out", "x")])) or reasons[-1] == 0,
+              "the bridge's subscription")
+        client.send(publish("in", "x", 1, 1))
+        equal({client.next().type, client.next().type}, {3, 4})
+        broker.until_metric(of("skald_publishes_sent_total"), 2)
+        broker.until_metric(of("skald_queued_messages"), 1)
+
+        def overview():
+            stats = ask(broker.data, "stats")["nodes"][0]
+            return [stats[name] for name in ("clients", "received", "sent", "queued")]
+        until(lambda: overview() == [1, len(reasons) + 1, 1, 0], "the overview")
+        for name, wanted in (("clients_connected", 1), ("internal_clients_connected", 2),
+                             ("internal_publishes_sent_total", 1)):
+            equal(broker.metric(of("skald_" + name)), wanted, name)
+        check(broker.metric(of("skald_internal_publishes_received_total")) >= 1, "the row")
 
 
 @OWN
