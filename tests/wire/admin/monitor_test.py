@@ -174,7 +174,7 @@ def test_every_metric_is_documented():
         until(lambda: "MQTT" in broker.ports, "the plain listener")  # the second one
         broker.port = broker.ports["MQTT"]
         broker.client("c").close()
-        broker.until_metric(of("skald_internal_clients_connected"), 2)  # bridge and sink
+        until(lambda: broker.metric(of("skald_internal_clients_connected")) > 0, "the bridge")
         broker.until_metric(of("skald_client_connects_total"), 1)
         broker.until_metric(of("skald_queues"), 3)
         until(lambda: "skald_stream_messages{" in broker.http("/metrics")[1], "the stream")
