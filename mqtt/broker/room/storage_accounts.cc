@@ -340,12 +340,18 @@ Verdict StorageAccounts::retain_at_once(StorageAccount& account, const Demand& d
   const bool is_status = message.payload.size() + message.properties.size() <= kStatusBytes;
   const Amount growth = cost.retained - old;
   const tenant::Room& room = room_of(account, Place::everywhere);
-  if (cost.retained.fits(room.share)) account.of_statuses = {};
-  if (growth != Amount{} &&
-      !fits_burst(account, account.under_way.retained + cost.retained, room, cost.loops)) {
-    if (!is_status || old == Amount{} || !(account.of_statuses + growth).fits(kSmall))
+  const Amount needed = account.under_way.retained + cost.retained;
+  auto& [added, most] = account.beyond_share;
+  if (needed.fits(room.share) && fits_burst(account, needed, room, cost.loops)) {
+    added = most = {};
+  } else if (growth != Amount{}) {
+    // The allowance alone is no bound, because each will returns the charge of its connection.
+    most += room.share + room.allowance - most;
+    const bool fits = fits_burst(account, needed, room, cost.loops) &&
+                      ((added + growth).fits(most) || !SKALD_GUARD(budget::Guard::kWillCharged));
+    if (!fits && !(is_status && old != Amount{} && (added + growth).fits(most + kSmall)))
       return used_up(account);
-    account.of_statuses += growth;
+    added += growth;
   }
   grant.reservation.add(account, {.retained = growth});
   return {};

@@ -29,9 +29,12 @@ struct StorageAccount {
   std::uint64_t max_queue_bytes = 0;
   std::uint64_t max_fan_out = 0;
   Reservation::Amounts under_way;
-  /// What statuses have added to retained messages beyond the allowance, since the tenant last had
-  /// a share.
-  tenant::Amount of_statuses;
+  /// Since the tenant last had a share: what the retained messages that cannot wait have added, and
+  /// the most room that they have found, with the allowance.
+  struct {
+    tenant::Amount added;
+    tenant::Amount most;
+  } beyond_share;
   std::array<tenant::Room, 2> rooms{};  // by tenant::Place
   std::array<mqtt::TimeMs, 2> asked_ms{};
   tenant::WritePace messages;
