@@ -36,8 +36,6 @@ constexpr std::string_view kBearer = "bearer ";
 /// Maximum size of an answer in bytes; larger ones are refused. This bounds memory use, because
 /// each HTTP connection may buffer a whole answer for a slow reader.
 constexpr std::size_t kAnswerMax = 4 << 20;
-/// Only messages and definitions can make a request larger than this.
-constexpr std::size_t kPlainBodyMax = 128 << 10;
 
 Response json_response(int status, std::string text) {
   return {.status = status,
@@ -337,10 +335,6 @@ ApiHandler::Reply ApiHandler::take_with(config::ApiToken token, const Request& r
     }
     token.role = config::Role::read;
   }
-  const bool has_payloads = config::has_topics(*operation->role);
-  if (request.body.size() > kPlainBodyMax && !has_payloads &&
-      operation->handler.way != admin::Handler::set_up)
-    return now(error_response(413, "too_large", "this operation takes a body of at most 128 KiB"));
   Result<admin::Question> question =
       parsed ? read(*operation, *parsed) : read(*operation, arguments_of(request));
   if (!question) return now(error_response(400, "bad_request", question.error().message));

@@ -315,7 +315,7 @@ struct DeclareQueue {
     return {
         tenant_parameter(tenant),
         {"name", as_string(&name), "name", "workers subscribe to $share/NAME/FILTER", kRequired},
-        {"filter", as_string(&filter), "[filter]",
+        {"filter", text_up_to(&filter, config::kMaxQueueFilterBytes), "[filter]",
          "topic filter; a new queue without one takes dead letters only"},
         {"ordered", &ordered, "--ordered", "deliver the messages of each topic in order"},
         {"max_bytes", any_number(&max_bytes), "--max-bytes",

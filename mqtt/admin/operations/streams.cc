@@ -6,6 +6,7 @@
 
 #include "config/base/units.h"
 #include "config/base/utf8.h"
+#include "config/limits.h"
 #include "config/streams.h"
 #include "mqtt/admin/operations/json.h"
 #include "mqtt/admin/operations/views.h"
@@ -170,13 +171,15 @@ Parameters AddStream::parameters() {
   Parameters all = OneStream::parameters();
   all.insert(
       all.end(),
-      {{"filter", as_string(&filter), "filter", "the topics that it keeps", kRequired},
+      {{"filter", text_up_to(&filter, config::kMaxQueueFilterBytes), "filter",
+        "the topics that it keeps", kRequired},
        {"max_bytes", any_number(&max_bytes), "--max-bytes", kMaxBytesHelp},
        {"max_age_s", any_32_bits(&max_age_s), "--max-age-s", kMaxAgeHelp},
-       {"replay_rate", any_32_bits(&replay_rate), "--replay-rate", kRateHelp},
-       {"partitions", any_32_bits(&partitions), "--partitions",
+       {"replay_rate", between(&replay_rate, 0, config::kMaxReplayRate), "--replay-rate",
+        kRateHelp},
+       {"partitions", between(&partitions, 1, config::kMaxPartitions), "--partitions",
         "number of its logs, which cannot be changed"},
-       {"key_levels", any_32_bits(&key_levels), "--key-levels",
+       {"key_levels", between(&key_levels, 0, config::kMaxTopicLevels), "--key-levels",
         "levels of a topic that name its device; 0: up to the last +, or one level into the #"}});
   return all;
 }
@@ -199,11 +202,11 @@ config::StreamOptions AddStream::options() const {
 
 Parameters SetStream::parameters() {
   Parameters all = OneStream::parameters();
-  all.insert(all.end(),
-             {{"max_bytes", as_word(&max_bytes), "--max-bytes", kMaxBytesHelp},
-              {"max_age_s", as_word(&max_age_s), "--max-age-s", kMaxAgeHelp},
-              {"replay_rate", as_word(&replay_rate), "--replay-rate", kRateHelp},
-              {"filter", as_string(&filter), "--filter", "the topics that it keeps from now on"}});
+  all.insert(all.end(), {{"max_bytes", as_word(&max_bytes), "--max-bytes", kMaxBytesHelp},
+                         {"max_age_s", as_word(&max_age_s), "--max-age-s", kMaxAgeHelp},
+                         {"replay_rate", as_word(&replay_rate), "--replay-rate", kRateHelp},
+                         {"filter", text_up_to(&filter, config::kMaxQueueFilterBytes), "--filter",
+                          "the topics that it keeps from now on"}});
   return all;
 }
 

@@ -225,7 +225,7 @@ struct ImportUsers : KeepOld {
   Parameters parameters() {
     return with_keep_old(
         {secret_parameter({"lines",
-                           as_data(&lines),
+                           text_up_to(&lines, 128 << 10),
                            {},
                            "one user a line: NAME:HASH, or a JSON object with "
                            "name, hash, certificate, access_token, roles, client_id and disabled",
