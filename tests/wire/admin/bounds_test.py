@@ -1,0 +1,122 @@
+"""What a permitted request may cost: the bounds of parameters, and set-ups of many megabytes.
+See also tests/scripts/api/bounds.txt."""
+import concurrent.futures
+import json
+import os
+import signal
+
+from tests.wire.admin.api_site import Site, remote
+from tests.wire.admin.greatest import TENANT, Shop, walk
+from tests.wire.admin.neighbours import PRIVATE, state_of
+from tests.wire.admin.served import send
+from tests.wire.harness import OWN, main, slow
+from tools.testbed import check, equal, until, write_file
+
+
+def others_of(site):
+    """The state of the other tenants and of the operator, and the whole export."""
+    exported = until(lambda: site.api.call("GET", "export", site.tokens["read"])[1].get("toml"),
+                     "an export", 120)
+    tables = [one for one in exported.split("\n\n") if f'tenant = "{TENANT}"' not in one]
+    return [tables, *(state_of(site, tenant) for tenant in ("rival", "default"))], exported
+
+
+@slow
+@OWN
+def test_each_parameter_at_its_greatest_size_leaves_all_others_alone():
+    with Shop(int(os.environ.get("SKALD_THINGS", 10_000))) as site:
+        before, _ = others_of(site)
+        for one in walk(site):
+            status, text = site.perform(one)
+            what = f"{one.name} {one.key} by {one.token}: {status} {text[:300]}"
+            check(status < 500 and (" of " not in one.token or PRIVATE not in text), what)
+            if one.beyond is None:
+                check(status != 413 and f"{one.key} must have at most" not in text and
+                      f"{one.key} must be at most" not in text, what)
+            # Such a tenant or topic is beyond the token. A sender's own topics replace those given.
+            elif status != 403 and not (one.key == "topics" and one.token.startswith("send")):
+                check(f"at most {one.beyond}" in text and (status == 413 or one.key in text), what)
+        after, exported = others_of(site)
+        for old, new in zip(before, after):
+            equal([one for one in new if one not in old], [one for one in old if one not in new])
+        status, answer = site.api.call("POST", "diff", site.tokens["read"], toml=exported)
+        equal((status, answer.get("differences", answer)), (200, []))
+
+
+def applied(site, toml):
+    while True:
+        status, answer = site.api.call("POST", "apply", site.tokens["operate"], toml=toml)
+        equal(status, 200, str(answer)[:300])
+        if not answer["more"]:
+            return site.ask("export")["toml"]
+
+
+@slow
+@OWN
+def test_diff_and_apply_take_an_export_of_megabytes():
+    with Site(1) as site, Site(1) as empty:
+        site.ctl("tenant", "add", "shop")
+        token = site.add("token", "own", "--role", "operate", "--tenant", "shop")
+        for number in range(300):
+            odd = "%&\"'\u00e4\U0001f600" + "\\" * 4000  # each needs an escape
+            status, answer = site.api.call("POST", "declare", token, name=f"q{number}",
+                                           filter=f"{number}/{odd}")
+            equal(status, 200, str(answer)[:300])
+        exported = site.ask("export", "read")["toml"]
+        check(len(exported) > 2_000_000 and site.ctl("export") == exported, "both ways agree")
+        file = os.path.join(site.data(0), "set-up.toml")
+        write_file(file, exported)
+        equal(site.ctl("diff", file), "no change\n")
+        equal(site.ctl("apply", file), "no change\n")
+        equal(remote(site, "read", "diff", file), "no change\n")
+        status, answer = empty.api.call("POST", "diff", empty.tokens["read"], toml=exported)
+        equal((status, len(answer["differences"])), (200, 301))
+        check(applied(empty, exported) == exported, "another cluster gets the same set-up")
+
+
+@OWN
+def test_a_long_body_needs_a_set_up_and_leaves_room_for_another_role():
+    def head(operation, token, size=2 << 20):
+        return (f"POST /api/{operation} HTTP/1.1\r\nAuthorization: Bearer {token}\r\n"
+                f"Expect: 100-continue\r\nContent-Length: {size}\r\n\r\n").encode()
+
+    with Site(1) as site:
+        reader, operator = site.tokens["read"], site.tokens["operate"]
+        own = site.add("token", "own", "--role", "operate", "--tenant", "default")
+        for request, status in ((head("apply", reader), b"413"), (head("diff", own), b"413"),
+                                (head("publish", operator), b"413"), (head("diff", "x"), b"401"),
+                                (head("diff", operator, 1 << 30), b"413")):
+            equal(send(site.api.admin, request)[9:12], status, request)
+        slow_reader = site.api.link()
+        slow_reader.send(head("diff", reader))
+        check(b"100 Continue" in slow_reader.sock.recv(100), "the first has the place of its role")
+        check(b" 429 " in send(site.api.admin, head("diff", reader)), "the second waits")
+        equal(site.api.call("POST", "apply", operator, toml="#" * (2 << 20))[0], 200)
+        slow_reader.close()
+        for body, words in (({"toml": "a = [" + "1," * 1_100_000 + "]"}, "1048576 keys and values"),
+                            ({"toml": "", "file": [1] * 600_000}, "524288 values")):
+            answer = site.api.call("POST", "diff", operator, **body)[1]
+            check(words in json.dumps(answer), answer)
+
+
+@slow
+@OWN
+def test_no_reader_or_tenant_holds_up_the_operator_while_a_node_is_frozen():
+    """Each of these requests waits for the frozen node. None may take the place of a change."""
+    with Site(3) as site, concurrent.futures.ThreadPoolExecutor(32) as pool:
+        own = site.add("token", "own", "--role", "operate", "--tenant", "default")
+        site.ctl("declare", "jobs", "jobs")
+        os.kill(site.nodes[0].pid, signal.SIGSTOP)
+        try:
+            flood = [pool.submit(site.api.call, "POST", *one, **more) for one, more in (
+                (("diff", site.tokens["read"]), {"toml": ""}),
+                (("declare", own), {"name": "jobs", "filter": "other", "dry_run": True})) * 16]
+            while not all(one.done() for one in flood):
+                answer = site.api.call("POST", "sink-remove", site.tokens["operate"], name="none")
+                check("about the set-up" not in json.dumps(answer), answer)
+        finally:
+            os.kill(site.nodes[0].pid, signal.SIGCONT)
+
+
+if __name__ == "__main__":
+    raise SystemExit(main(globals()))
