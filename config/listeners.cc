@@ -121,8 +121,9 @@ std::vector<ListenerFault> faults_of_listeners(const Options& options) {
 bool is_socket_path(const std::string& bind) { return bind.starts_with('/'); }
 
 bool is_loopback(const std::string& bind) {
-  return bind == kLocalhost || is_socket_path(bind) ||
-         parse_address(bind).value_or(Address{}).is_loopback();
+  const Address address = parse_address(bind).value_or(Address{});
+  const bool is_mapped = address.ipv4() != nullptr && !address.is_dotted;
+  return bind == kLocalhost || is_socket_path(bind) || (address.is_loopback() && !is_mapped);
 }
 
 bool overlap(const std::string& a, std::uint16_t port_a, const std::string& b,

@@ -72,20 +72,14 @@ struct World {
 
 BOOST_AUTO_TEST_SUITE(blobs)
 
-BOOST_AUTO_TEST_CASE(many_tables_and_blob_files_need_few_descriptors) {
+BOOST_AUTO_TEST_CASE(many_blob_files_need_few_descriptors) {
   World world;
   for (std::uint64_t i = 0; i < 200; ++i) {
-    BOOST_REQUIRE(world.put(1000 + i).ok());
-    BOOST_REQUIRE(world.engine->flush().ok());
-    // Without a blob's entry in the ledger, this table overlaps no other one, and stays.
-    const std::string key = "small" + std::to_string(1000 + i);
-    BOOST_REQUIRE(world.engine->apply({{key, world.model[key] = "v"}}).ok());
+    BOOST_REQUIRE(world.put(i).ok());
     BOOST_REQUIRE(world.engine->flush().ok());
   }
-  for (const char* ending : {".ldb", ".blob"}) {
-    const auto is_one = [ending](const std::string& path) { return path.ends_with(ending); };
-    BOOST_TEST(std::ranges::count_if(world.files.paths(), is_one) >= 200, ending);
-  }
+  const auto is_blob = [](const std::string& path) { return path.ends_with(".blob"); };
+  BOOST_TEST(std::ranges::count_if(world.files.paths(), is_blob) == 200);
   BOOST_TEST((world.all() == world.model));
   BOOST_TEST(world.files.open_files() <= OpenFiles::kLeast + 4);  // its manifest, and a compaction
 }

@@ -36,6 +36,28 @@ std::string read_file(DiskEnv& env, const std::string& path, std::uint64_t offse
   return got.ToString();
 }
 
+BOOST_AUTO_TEST_CASE(tables_that_leveldb_holds_need_few_descriptors) {
+  FaultFileSystem files(1);
+  BOOST_REQUIRE(files.make_directory("/db") == 0);
+  OpenFiles open_files(files, OpenFiles::kLeast);
+  DiskEnv env(files, open_files, {});
+  std::vector<std::unique_ptr<leveldb::RandomAccessFile>> held;
+  for (int i = 0; i < 200; ++i) {
+    const std::string path = "/db/" + std::to_string(i);
+    leveldb::RandomAccessFile* file = nullptr;
+    BOOST_REQUIRE(write_file(env, path) && env.env().NewRandomAccessFile(path, &file).ok());
+    held.emplace_back(file);
+  }
+  for (const auto& file : held) {
+    char scratch[6];
+    leveldb::Slice got;
+    BOOST_TEST((file->Read(0, sizeof scratch, &got, scratch).ok() && got == "abcdef"));
+    BOOST_TEST(files.open_files() <= OpenFiles::kLeast);
+  }
+  held.clear();
+  BOOST_TEST(files.open_files() == 0U);
+}
+
 BOOST_AUTO_TEST_CASE(a_failure_during_a_compaction_is_hidden_and_nothing_more_reaches_the_disk) {
   for (std::uint64_t call = 0;; ++call) {
     FaultFileSystem files(call);
