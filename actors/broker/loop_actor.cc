@@ -117,7 +117,7 @@ Handlers LoopActor::make_handlers() {
         broker_.file_edits().on_stored(stored.answer.is<admin::Done>());
       },
       [this](admin::ReportWanted) { return report(); },
-      [this](const PartWanted& wanted) { input([&] { query(wanted); }); },
+      [this](const PartWanted& wanted) { query(wanted); },
       [this](const WriteJournal& write) { input([&] { write_journal(write); }); },
       [this](const Announce& one) {
         input([&] { broker_.announce(node_.options.admin.tenant, one.topic, one.payload); });
@@ -139,7 +139,10 @@ void LoopActor::query(const PartWanted& wanted) {
                      actor = wanted.actor](admin::Part part) {
     send_to(to, PartInfo{question, actor, std::move(part)});
   };
-  admin::LoopQueries(broker_, view_, loop().index()).query(wanted, done);
+  loop().run_between_io([this, wanted, done] {
+    enter();
+    input([&] { admin::LoopQueries(broker_, view_, loop().index()).query(wanted, done); });
+  });
 }
 
 void LoopActor::write_journal(const WriteJournal& write) {

@@ -90,11 +90,16 @@ void Loop::run() {
   running_ = true;
   while (running_) {
     run_jobs();
+    if (!steps_.empty()) {
+      const auto step = std::move(steps_.front());
+      steps_.pop_front();
+      step();
+    }
     if (client_ != nullptr) client_->on_round();
     follow_release_of_memory();
     // Always pass EVLOOP_ONCE. With EVLOOP_NONBLOCK alone, the call would keep running as long as
     // any socket is ready.
-    event_base_loop(base_, EVLOOP_ONCE | (jobs_.empty() ? 0 : EVLOOP_NONBLOCK));
+    event_base_loop(base_, EVLOOP_ONCE | (jobs_.empty() && steps_.empty() ? 0 : EVLOOP_NONBLOCK));
   }
   current_loop = nullptr;
 }

@@ -13,6 +13,7 @@
 #include <caf/resumable.hpp>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <string>
 #include <thread>
 
@@ -55,9 +56,17 @@ class Loop final : public caf::execution_unit {
     run_jobs_behind(waiting);
   }
 
+  /// Runs `step` before a later on_round(), unless the Client has changed by then. Each round takes
+  /// one, so I/O waits for a single step however many follow each other. The queue has no limit, so
+  /// the caller must bound it. Call it on the loop's thread.
+  void run_between_io(std::function<void()> step) { steps_.push_back(std::move(step)); }
+
   /// Sets the Client that is called after each round. Call this before start(), or on the loop's
   /// thread.
-  void set_client(Client* client) { client_ = client; }
+  void set_client(Client* client) {
+    client_ = client;
+    steps_.clear();
+  }
   event_base* base() { return base_; }
   std::uint16_t index() const { return index_; }
   const std::string& name() const { return name_; }
@@ -79,7 +88,8 @@ class Loop final : public caf::execution_unit {
   event_base* base_ = nullptr;
   event* wake_event_ = nullptr;
   Client* client_ = nullptr;
-  std::deque<caf::resumable*> jobs_;  // used only on the loop's thread
+  std::deque<caf::resumable*> jobs_;         // used only on the loop's thread
+  std::deque<std::function<void()>> steps_;  // likewise
   RemoteJobs remote_jobs_;
   bool running_ = false;  // used only on the loop's thread
   std::thread thread_;

@@ -87,7 +87,9 @@ Handlers StoreActor::make_handlers() {
           [this](StatusWanted wanted) { return admin::look_at_ranges(service_, wanted); },
           [this](const OperatorCommand& wanted) { command(wanted); },
           [this](RecordsWanted& wanted) { write_records(wanted); },
-          [this](const PartWanted& wanted) { query(wanted); },
+          [this](const PartWanted& wanted) {
+            loop().run_between_io([this, wanted, who = sender()] { query(wanted, who); });
+          },
           [this](HandOver) {
             hands_over_for_ = sender();
             store_.hand_over();
@@ -174,11 +176,12 @@ void StoreActor::write_records(RecordsWanted& wanted) {
       });
 }
 
-void StoreActor::query(PartWanted wanted) {
+void StoreActor::query(PartWanted wanted, const caf::actor& who) {
+  enter();
   wanted.away = queries_.find_away(*wanted.what);
   if (wanted.away && !serves_.loop_actors.empty())
-    return send_for(sender(), serves_.loop_actors.front(), std::move(wanted));
-  queries_.answer(wanted, [this, who = current_sender()->address(), question = wanted.question,
+    return send_for(who, serves_.loop_actors.front(), std::move(wanted));
+  queries_.answer(wanted, [this, who = who->address(), question = wanted.question,
                            actor = wanted.actor](admin::Part part) {
     send(caf::actor_cast<caf::actor>(who), PartInfo{question, actor, std::move(part)});
   });

@@ -50,7 +50,7 @@ class StoreActor final : public Pinned, private Loop::Client {
   void manage(const ManageRange& wanted);
   void command(const OperatorCommand& wanted);
   void write_records(RecordsWanted& wanted);
-  void query(PartWanted wanted);
+  void query(PartWanted wanted, const caf::actor& who);
   admin::StoreReport report(admin::ReportWanted wanted);
   void on_round() noexcept override;
   void deliver(host::Mail mail);

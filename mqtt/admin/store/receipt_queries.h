@@ -14,8 +14,8 @@ namespace skald::admin {
 inline Part list_receipts(stores::Service& service, const ListReceipts& question,
                           const std::string& resume) {
   // A step is the work for one client with short names, which takes about a microsecond.
-  constexpr std::size_t kStepsAtOnce = 4000, kStepsOfByte = 128, kBytesOfStep = 512;
-  constexpr std::size_t kFiltersOfStep = 16;
+  constexpr std::size_t kStepsAtOnce = 2000, kStepsOfByte = 128, kBytesOfStep = 512;
+  constexpr std::size_t kFiltersOfStep = 8;
   ReceiptSum sum;
   std::int64_t steps = kStepsAtOnce;
   const auto add = [&](std::string client, const inbox::Receipt* receipt) {
@@ -38,6 +38,7 @@ inline Part list_receipts(stores::Service& service, const ListReceipts& question
   const host::Placement& placement = service.store().placement();
   if (resume.empty() && !question.prefix.empty()) {
     for (std::string& id : service.node().in_memory_sessions().clients_of(question.tenant, {})) {
+      if (!id.starts_with(question.prefix)) continue;
       const std::string prefix = inbox::inbox_prefix({question.tenant, id});
       range::Range* const range = placement.led_here(prefix);
       if (range != nullptr && !stores::inbox_of(*range).has_receipt(prefix, question.id))

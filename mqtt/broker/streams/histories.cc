@@ -34,10 +34,12 @@ std::string Histories::Page::next() const {
 
 /// Prefers a stream whose index helps.
 Result<const dist::QueueReceiver*> Histories::choose(const Query& query) {
-  std::vector<const dist::QueueReceiver*> all = loop_.dispatch.streams(query.tenant);
   // A tenant may have thousands of streams, and a long filter takes time.
+  std::vector all = query.stream.empty()
+                        ? loop_.dispatch.streams(query.tenant)
+                        : std::vector{loop_.dispatch.stream(query.tenant, query.stream)};
   std::erase_if(all, [&query](const dist::QueueReceiver* one) {
-    return !query.stream.empty() && topic::parse_stream(one->queue).name != query.stream;
+    return one == nullptr || (query.stream.empty() && !auth::overlaps(one->topics(), query.filter));
   });
   std::map<std::uint32_t, bool> is_indexed;  // by the levels of a key
   std::ranges::sort(all, {}, [&](const dist::QueueReceiver* one) {
