@@ -2,7 +2,7 @@
 import json
 import re
 
-from tests.wire.admin.api_site import Site
+from tests.wire.admin.api_site import Site, remote
 from tests.wire.admin.neighbours import CONFINED, PRIVATE, populate, state_of
 from tests.wire.admin.served import Stream, make_token, operations
 from tests.wire.harness import OWN, main, slow
@@ -160,8 +160,11 @@ def test_a_tenant_cannot_change_the_sinks_and_bridges_of_the_operator():
                                      ("the queue sink:out", "the session $bridge/far")])
         check("$bridge/far" in site.ctl("route", "t"), "the bridge keeps its session")
         equal(site.api.call("POST", "requeue", token, name="dead:out")[0], 200, "dead letters")
+        check("not searched" in remote(site, token, "erase", "--filter", "#", "--yes", fails=True),
+              "the exit code")
         site.ctl("erase", "--filter", "#", "--yes", "--no-wait")
         equal(waiting(), [0, 0], "after the operator's own erasure")
+        check("not rewritten" in remote(site, token, "erase", "--filter", "#", "--yes"), "files")
 
 
 @OWN
