@@ -4,6 +4,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "mqtt/stores/erasure_match.h"
+#include "mqtt/stores/read_turns.h"
 #include "tests/mqtt/broker/world.h"
 
 namespace skald::broker::service_test {

@@ -1,4 +1,5 @@
 """API tokens for one tenant, and the role publish. See also tests/scripts/api."""
+import concurrent.futures
 import json
 import re
 
@@ -174,6 +175,26 @@ def test_a_publish_token_may_send_a_large_body():
         reader = site.node.subscriber("d/#")
         equal(site.api.call("POST", "publish", token, topic="d/1", payload="b" * 200_000)[0], 200)
         equal(reader.next().payload, b"b" * 200_000)
+
+
+@OWN
+def test_imports_at_the_same_time_stay_within_the_share():
+    """The rules are in tests/scripts/access/room_of_records.txt."""
+    budget = 4 << 20
+    with Site(1, env={"node.queue_memory_bytes": str(budget)}) as site:
+        site.ctl("tenant", "add", "shop")
+        site.add("user", "bob")
+        token = site.add("token", "own", "--role", "operate", "--tenant", "shop")
+
+        def taken(batch):
+            lines = "\n".join(json.dumps({"name": f"{batch}-{one}".ljust(1000, "n"),
+                                          "client_id": "c" * 1000}) for one in range(50))
+            status, answer = site.api.answer("POST", "user-import", token, lines=lines)
+            check(status == 200 or "queue_memory_bytes" in str(answer), str(answer))
+            return 50 * (status == 200)
+        with concurrent.futures.ThreadPoolExecutor(8) as pool:
+            users = sum(pool.map(taken, range(120)))
+        check(0.5 * budget < 2000 * users <= 0.8 * budget, f"{users} of 6000 users are taken")
 
 
 if __name__ == "__main__":
