@@ -22,7 +22,8 @@ inline std::vector<Operation> every_operation() {
           Bar{member},
           Describe{},
           PutState{"k", "v"},
-          ReadState{"k"}};
+          ReadState{"k"},
+          Wake{3}};
 }
 
 }  // namespace skald::queue
