@@ -4,7 +4,9 @@
 
 #include <algorithm>
 #include <atomic>
+#include <cstdlib>
 #include <utility>
+#include <vector>
 
 #include "kv/timing.h"
 
@@ -40,6 +42,24 @@ void release_heap_bytes(std::size_t bytes) {
   releases.fetch_add(1, std::memory_order_relaxed);
 }
 
+/// tcmalloc keeps up to 2,048 freed blocks of each size for passing them between threads, and has no
+/// call that empties this "transfer cache". After a purge those blocks are scattered, and kept 15
+/// MiB of pages. So take them, and return them in lots that are too small for that cache.
+void empty_transfer_cache() {
+  constexpr std::size_t kBlocksMax = 2048, kBytesMax = 1 << 20, kSizeMax = 2048, kLot = 16;
+  std::vector<void*> blocks;
+  for (std::size_t size = 8; size <= kSizeMax;) {
+    blocks.resize(std::min(kBlocksMax, kBytesMax / size));
+    for (void*& one : blocks) one = std::malloc(size);
+    size = std::max(size, malloc_usable_size(blocks.front())) + 1;
+    for (std::size_t i = 0; i < blocks.size(); ++i) {
+      if (i % kLot == 0) MallocExtension_MarkThreadIdle();
+      std::free(blocks[i]);
+    }
+  }
+  MallocExtension_MarkThreadIdle();
+}
+
 }  // namespace
 
 /// Disables glibc's "fast bins". They collect small freed blocks, which some later allocator call
@@ -70,6 +90,9 @@ void UnusedMemory::tick(std::uint64_t now_us) {
   if (!has_tcmalloc()) return;
   least_free_bytes_ = std::min(least_free_bytes_, free_heap_bytes());
   if (now_us - since_us_ < timing::kQuietMs * 1000) return;
+  // By now the loops have followed the last release.
+  if (const std::uint32_t now = releases; std::exchange(seen_releases_, now) != now)
+    empty_transfer_cache();
   if (least_free_bytes_ >= kReleasedAtOnceBytes) release_heap_bytes(least_free_bytes_);
   since_us_ = now_us;
   least_free_bytes_ = free_heap_bytes();

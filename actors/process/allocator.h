@@ -26,6 +26,7 @@ class UnusedMemory {
 
  private:
   std::uint64_t since_us_ = 0;
+  std::uint32_t seen_releases_ = 0;
   std::size_t least_free_bytes_ = 0;  // the minimum since since_us_
 };
 
