@@ -1,5 +1,9 @@
 """Tenants that have one thing of each kind, and the operations that their tokens may use."""
+import json
+
+from tests.wire.admin.served import Stream
 from tests.wire.messages import leave
+from tools.testbed import check
 from tools.testbed.packets import prop, puback, publish, suback, subscribe
 
 PRIVATE = "private"  # marks the names and payloads of the other tenants
@@ -74,3 +78,15 @@ def state_of(site, tenant):
             rows("users", "users", prefix=f"{tenant}/"),
             [ban for ban in rows("bans", "bans") if ban["tenant"] != "shop"],
             *(rows(name, name) for name in ("roles", "tenants", "tokens"))]
+
+
+def attempt(site, method, name, token, parameters):
+    """Status and text. A stream has no text."""
+    if name == "messages":
+        more = dict(parameters)
+        stream = Stream(site.api, more.pop("filter"), token, **more)
+        stream.close()
+        return stream.status, ""
+    status, answer = site.api.answer(method, name, token, **parameters)
+    check(PRIVATE not in json.dumps(answer), f"{name} {parameters}: {answer}")
+    return status, json.dumps(answer)

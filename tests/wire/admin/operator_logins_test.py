@@ -3,6 +3,7 @@ import pathlib
 import time
 
 from tests.wire.admin.devices import device, go_away
+from tests.wire.admin.persons import ISSUER, claims
 from tests.wire.admin.served import Served
 from tests.wire.auth.service import Service
 from tests.wire.auth.stored_users import add
@@ -11,14 +12,6 @@ from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.nodes import run_config
 from tools.testbed import READY, Cluster, ask, check, ctl, equal, until
 from tools.testbed.packets import puback, publish
-
-ISSUER = 'login_issuer = "company"\nlogin_audience = "skald"\n'
-
-
-def claims(**changes):
-    wanted = {"iss": "company", "aud": "skald", "sub": "kim", "role": "operate",
-              "exp": int(time.time()) + 600, **changes}
-    return {name: value for name, value in wanted.items() if value != "absent"}
 
 
 @OWN

@@ -6,10 +6,10 @@ import re
 import time
 
 from tests.wire.admin.api_site import Site
-from tests.wire.admin.operator_logins_test import ISSUER, claims
+from tests.wire.admin.neighbours import CONFINED, PRIVATE, attempt, populate
+from tests.wire.admin.persons import ISSUER, claims
 from tests.wire.admin.served import Stream, operations
-from tests.wire.admin.tenant_tokens_test import CONFINED, PRIVATE, attempt, populate
-from tests.wire.auth.fail_closed_test import Fleet
+from tests.wire.auth.fleet import Fleet
 from tests.wire.auth.service import Service
 from tests.wire.auth.stored_users import reason
 from tests.wire.auth.tokens import SECRET, token

@@ -4,7 +4,7 @@ import json
 import re
 
 from tests.wire.admin.api_site import Site, remote
-from tests.wire.admin.neighbours import CONFINED, PRIVATE, populate, state_of
+from tests.wire.admin.neighbours import CONFINED, PRIVATE, attempt, populate, state_of
 from tests.wire.admin.served import Stream, make_token, operations
 from tests.wire.harness import OWN, main, slow
 from tools.testbed import check, equal, skald, until
@@ -16,18 +16,6 @@ def text_parameters(document, name):
     schemas = ({one["name"]: one["schema"] for one in about["parameters"]} if "parameters" in about
                else about["requestBody"]["content"]["application/json"]["schema"]["properties"])
     return [key for key, schema in schemas.items() if schema["type"] == "string"]
-
-
-def attempt(site, method, name, token, parameters):
-    """Status and text. A stream has no text."""
-    if name == "messages":
-        more = dict(parameters)
-        stream = Stream(site.api, more.pop("filter"), token, **more)
-        stream.close()
-        return stream.status, ""
-    status, answer = site.api.answer(method, name, token, **parameters)
-    check(PRIVATE not in json.dumps(answer), f"{name} {parameters}: {answer}")
-    return status, json.dumps(answer)
 
 
 def walk(site, token):
