@@ -42,9 +42,9 @@ void release_heap_bytes(std::size_t bytes) {
   releases.fetch_add(1, std::memory_order_relaxed);
 }
 
-/// tcmalloc keeps up to 2,048 freed blocks of each size for passing them between threads, and has no
-/// call that empties this "transfer cache". After a purge those blocks are scattered, and kept 15
-/// MiB of pages. So take them, and return them in lots that are too small for that cache.
+/// tcmalloc keeps up to 2,048 freed blocks of each size for passing them between threads, and has
+/// no call that empties this "transfer cache". After a purge those blocks are scattered, and kept
+/// 15 MiB of pages. So take them, and return them in lots that are too small for that cache.
 void empty_transfer_cache() {
   constexpr std::size_t kBlocksMax = 2048, kBytesMax = 1 << 20, kSizeMax = 2048, kLot = 16;
   std::vector<void*> blocks;
