@@ -85,9 +85,9 @@ Statistics::Round Statistics::complete(Process process) {
     const TenantSummary& now = *change.first;
     now.stats.clients > 0 ? void(fleets_[name] = now.stats.clients) : void(fleets_.erase(name));
     // Readings make a name known, which one of a forgotten tenant must not stay.
-    if (creations_.since_ms(name) != 0 && now.stats.clients_total + now.inboxes.sessions +
-                                                  now.queues.queues + now.retained.messages ==
-                                              0) {
+    const std::uint64_t signs = now.stats.clients_total + now.stats.traffic.bytes_sent +
+                                now.inboxes.sessions + now.queues.queues + now.retained.messages;
+    if (signs == 0 && creations_.since_ms(name) != 0) {
       round.ended.emplace(name);
       continue;
     }

@@ -113,6 +113,7 @@ def test_every_answer_equals_that_of_a_tenant_with_a_fresh_name():
             questions = [one for one in every.values() if one[1] == "GET"] + [
                 ("users", "GET", {"deleted": "true"}), ("clients", "GET", {"offline": "true"}),
                 ("may", "GET", {"name": "locked", "action": "publish", "topic": "a"})]
+            questions.sort(key=lambda one: one[0] == "messages")  # its client counts in `meters`
             equal("\n".join(differences(site, tokens, questions)), "", "before any use")
             equal(*(counters_of(site, {"user_name": f"{one}/sys",
                                        "password": site.add("user", f"{one}/sys")})
