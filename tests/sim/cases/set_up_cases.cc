@@ -111,7 +111,7 @@ class FileRollout : public Shop {
     setup::Step deletion;
     deletion.id = sink;
     deletion.before = setup::find(node.records(), sink);
-    SKALD_ASSERT(setup::record(deletion, false, *users, no_file, changes).ok());
+    SKALD_ASSERT(setup::record(deletion, false, *users, no_file, 0, changes).ok());
     expect(node.change_records(changes).ok(), "liveness", "the sink stays");
   }
 
