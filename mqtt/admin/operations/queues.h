@@ -101,13 +101,16 @@ std::string counts_text(auto counts) {
 }
 
 /// Finds the groups that have the name of a declared queue, but another filter or prefix.
+/// Requires: `all` is sorted by tenant and name.
 inline void advise_of_near_misses(std::vector<QueueInfo>& all) {
   for (QueueInfo& group : all) {
-    const topic::Filter parsed = topic::parse_filter(group.name);
-    const auto meant = std::ranges::find_if(all, [&](const QueueInfo& one) {
-      return one.declared && one.name == parsed.group && one.tenant == group.tenant;
-    });
-    if (meant == all.end()) continue;
+    if (group.declared) continue;
+    const auto key = [](const QueueInfo& one) {
+      return std::pair<std::string_view, std::string_view>(one.tenant, one.name);
+    };
+    const decltype(key(group)) wanted(group.tenant, topic::parse_filter(group.name).group);
+    const auto meant = std::ranges::lower_bound(all, wanted, {}, key);
+    if (meant == all.end() || key(*meant) != wanted || !meant->declared) continue;
     group.advice = "its members do not read the declared queue " + meant->name +
                    "; for that, subscribe to $share/" + meant->name + "/" + meant->filter;
   }
