@@ -16,6 +16,7 @@
 #include "mqtt/admin/known_tenants.h"
 #include "mqtt/admin/operations/receipts.h"
 #include "mqtt/admin/operations/topics.h"
+#include "mqtt/admin/set_up_room.h"
 
 namespace skald::actors {
 
@@ -23,6 +24,8 @@ namespace {
 
 /// After this time, the connection of a question has ended, and the admin actor has forgotten it.
 constexpr std::uint64_t kQuestionUs = 60'000'000 + api::Turns::kWaitUs;
+/// By this much, the body of a reader's `diff` may exceed what the present set-up needs.
+constexpr std::size_t kReaderBytes = 8 << 20;
 
 std::optional<http::Response> refusal_of_method(const http::Request& request) {
   if (request.method == "GET" || request.method == "HEAD") return std::nullopt;
@@ -39,10 +42,16 @@ std::optional<http::Response> Monitor::screen(std::uint64_t number, const http::
   follow_stored_tokens();
   const api::ApiHandler::Reply reply = api_handler_.identify(head);
   if (reply.token) http_->trust(number, reply.token->tenant);
-  // Escapes can triple a text. Each role has its own place, so that no reader keeps `apply` out.
-  if (reply.token && api::may_send_set_up(*reply.token, head))
-    http_->admit_longer(number, 3 * config::kMaxSetUpBytes + http::Server::kSmallBody,
-                        std::string(config::name_of(reply.token->role)));
+  if (reply.token && api::may_send_set_up(*reply.token, head)) {
+    // Escapes can triple a text. Readers have their own place, so that none keeps `apply` out.
+    const std::size_t most = 3 * config::kMaxSetUpBytes + http::Server::kSmallBody;
+    if (config::includes(reply.token->role, config::Role::operate)) {
+      http_->admit_longer(number, most, "operators");
+    } else {
+      const std::size_t present = admin::set_up_bytes_at_most(view_) * 4 / 3;  // %5Cu0001
+      http_->admit_longer(number, std::min(most, present + kReaderBytes), "readers");
+    }
+  }
   note_refusal(head, reply.response, reply.token);
   return reply.response;
 }

@@ -52,15 +52,10 @@ std::vector<setup::Id> routed(const Node& node) {
   const dispatch::ReceiverTries tries = node.receivers();
   std::vector<setup::Id> all;
   tries.routes.tries().for_each_tenant([&](std::string_view tenant, const auto&) {
-    const auto add = [&](const topic::MapEntry<dist::Group>& entry) {
-      if (!entry.value.is_alias) return;
-      all.push_back({entry.value.queue->is_stream() ? setup::Kind::stream : setup::Kind::queue,
-                     std::string(tenant), std::string(queue::name_in(entry.key()))});
-    };
-    for (const std::string& names : {queue::alias_of("+"), stream::alias_of("+")}) {
-      for (const dist::RouteSet* routes : tries.routes.find_all(tenant, names))
-        routes->groups().for_each(add);
-    }
+    for_each_declared(tries, tenant, [&](std::string_view name, const dist::QueueReceiver& one) {
+      all.push_back({one.is_stream() ? setup::Kind::stream : setup::Kind::queue,
+                     std::string(tenant), std::string(name)});
+    });
   });
   return all;
 }
@@ -78,6 +73,18 @@ Result<setup::Held> held_in(const setup::Id& id, const auto& rows) {
 }
 
 }  // namespace
+
+void for_each_declared(
+    const dispatch::ReceiverTries& tries, std::string_view tenant,
+    const std::function<void(std::string_view, const dist::QueueReceiver&)>& visit) {
+  const auto take = [&visit](const topic::MapEntry<dist::Group>& entry) {
+    if (entry.value.is_alias) visit(queue::name_in(entry.key()), *entry.value.queue);
+  };
+  for (const std::string& names : {queue::alias_of("+"), stream::alias_of("+")}) {
+    for (const dist::RouteSet* routes : tries.routes.find_all(tenant, names))
+      routes->groups().for_each(take);
+  }
+}
 
 Result<setup::Held> held_by(const setup::Id& id, const Queues& list) {
   return held_in(id, list.queues);

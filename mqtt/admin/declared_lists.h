@@ -15,6 +15,10 @@ struct Declared {
   std::map<setup::Id, setup::Held> held;
 };
 
+/// Calls `visit` with the name and route of each of the tenant's declared queues and streams.
+void for_each_declared(
+    const dispatch::ReceiverTries& tries, std::string_view tenant,
+    const std::function<void(std::string_view, const dist::QueueReceiver&)>& visit);
 /// Blocks while it asks the ranges. Fails if one that has a route is missing from their answers.
 /// With `only_of_sinks`, it asks only for the queues of sinks.
 Result<Declared> list_declared(const Node& node, BlockingCalls& calls, bool only_of_sinks);

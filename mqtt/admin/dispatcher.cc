@@ -77,7 +77,7 @@ void Dispatcher::hear_question(NodeId from, std::uint64_t number, std::string_vi
 }
 
 /// Also gives the question its defaults.
-Status Dispatcher::check(Question& question, const Requester& by) const {
+Status Dispatcher::check(Question& question, const Requester& by) {
   if (is_stopped_ && by.reach != Reach::part) return Error{"this node is stopping"};
   if (by.reach == Reach::node) {
     if (const Status own = check_concerns_edge(question, node_.id()); !own) return own;
@@ -91,7 +91,9 @@ Status Dispatcher::check(Question& question, const Requester& by) const {
                      : "this node has not started yet"};
   }
   if (const Status fits = prepare(question); !fits) return fits;
-  return by.tenant.empty() ? Status() : check_is_tenants_own(question, node_);
+  if (by.tenant.empty()) return {};
+  if (const Status own = check_is_tenants_own(question, node_); !own) return own;
+  return set_up_room_.admit(question, node_);
 }
 
 void Dispatcher::dispatch(Result<Question> question, const Requester& by) {

@@ -20,6 +20,7 @@
 #include "mqtt/admin/calls.h"
 #include "mqtt/admin/operations/clients.h"
 #include "mqtt/admin/own_operations.h"
+#include "mqtt/admin/set_up_room.h"
 #include "mqtt/admin/status_rounds.h"
 
 namespace skald::admin {
@@ -63,7 +64,7 @@ class Dispatcher {
 
   Reply open(Request request);
   void hear_question(NodeId from, std::uint64_t number, std::string_view bytes);
-  Status check(Question& question, const Requester& by) const;
+  Status check(Question& question, const Requester& by);
   void dispatch(Result<Question> question, const Requester& by);
   void execute(Question question, const Requester& by);
   void forget_requests(std::uint64_t before_us);
@@ -77,6 +78,7 @@ class Dispatcher {
   std::map<std::uint64_t, Request> requests_;
   std::uint64_t last_request_ = 0;
   bool is_stopped_ = false;
+  SetUpRoom set_up_room_;
   Calls calls_;
   StatusRounds status_{node_, host_, ready_};
   OwnOperations own_{node_, host_, calls_, status_};

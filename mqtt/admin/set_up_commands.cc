@@ -59,6 +59,16 @@ Error too_large(const setup::Definitions& all) {
       std::string(most->first) + " take the most room, and its TotalQueues limits them"};
 }
 
+/// A text takes several times its bytes in memory, and up to a kilobyte for each key or table.
+bool is_far_larger(std::string_view text, std::string_view present) {
+  const auto signs = [](std::string_view all) {
+    return std::ranges::count_if(all, [](char one) {
+      return one == '=' || one == ',' || one == '.' || one == '[' || one == '{';
+    });
+  };
+  return text.size() > present.size() + (4 << 20) || signs(text) > signs(present) + 50'000;
+}
+
 /// One command, from reading the cluster to its answer.
 class SetUpRun {
  public:
@@ -75,8 +85,7 @@ class SetUpRun {
 
   Result<Answer> run(const ExportSetUp&) {
     if (const Status known = read(false); !known) return known.error();
-    for (auto& [id, one] : present_.definitions) one = setup::concealed(id, std::move(one));
-    Exported all{config::toml_of(present_.definitions)};
+    Exported all{exported()};
     if (all.toml.size() > config::kMaxSetUpBytes || config::scan_toml(all.toml).has_too_many)
       return too_large(present_.definitions);
     return Answer(std::move(all));
@@ -162,10 +171,28 @@ class SetUpRun {
     return {};
   }
 
+  /// Requires: read() has succeeded.
+  std::string exported() const {
+    setup::Definitions shown;
+    for (const auto& [id, one] : present_.definitions) shown[id] = setup::concealed(id, one);
+    return config::toml_of(shown);
+  }
+
+  /// Like read(), but fails if a token without `operate` may not have this text parsed.
+  Status read_for_reader(std::string_view text) {
+    if (const Status known = read(false); !known) return known;
+    if (!is_far_larger(text, exported())) return {};
+    return Error{
+        "without the role operate, toml may exceed the present set-up by at most 4 MiB, and by "
+        "50000 of the signs = , . [ and {"};
+  }
+
   Status compare(const DiffSetUp& diff) {
+    const bool reads_first = !diff.compares_secrets && is_far_larger(diff.toml, "");
+    if (const Status fits = reads_first ? read_for_reader(diff.toml) : Status(); !fits) return fits;
     auto wanted = config::load_definitions({diff.file, diff.toml});
     if (!wanted) return wanted.error();
-    if (const Status known = read(false); !known) return known;
+    if (const Status known = reads_first ? Status() : read(false); !known) return known;
     if (!wanted->left_out.empty())
       answer_.notes.push_back("left out, because each node has its own: " + wanted->left_out);
     std::set<std::string_view> spared;
