@@ -94,16 +94,16 @@ Accepted& Acceptor::place(int fd, std::vector<AcceptedSockets>& by_loop) {
   return placed;
 }
 
-/// Logs a connection that was refused because it is not from a listed proxy. Logs at most once a
-/// minute, so that outsiders cannot flood the log.
-void Acceptor::log_stranger(const net::Peer& peer, std::uint16_t port) {
+/// Logs a connection that was refused because the node is full, or else because it is not from a
+/// listed proxy. Logs at most once a minute, so that outsiders cannot flood the log.
+void Acceptor::log_refusal(const net::Peer& peer, std::uint16_t port, bool is_full) {
   const std::uint64_t now_us = Clock::monotonic_us();
-  if (now_us < next_stranger_line_us_) return;
-  next_stranger_line_us_ = now_us + 60'000'000;
-  log_warning(
-      "{} may not connect to port {}: the listener accepts only proxies, and this address is not "
-      "in proxy_from",
-      peer.address, port);
+  if (now_us < next_refusal_line_us_) return;
+  next_refusal_line_us_ = now_us + 60'000'000;
+  log_warning("{} may not connect to port {}: {}", peer.address, port,
+              is_full ? "the node has as many connections as its limit of open files allows; raise "
+                        "that limit (ulimit -n)"
+                      : "the listener accepts only proxies, and this address is not in proxy_from");
 }
 
 bool Acceptor::accept_one(int fd, std::vector<AcceptedSockets>& by_loop) {
@@ -126,7 +126,7 @@ bool Acceptor::accept_one(int fd, std::vector<AcceptedSockets>& by_loop) {
   const bool from_proxy = listener.is_proxy(peer);
   if (total >= node_.connections_max || (listener.options().proxy && !from_proxy)) {
     node_.connections_refused.fetch_add(1, std::memory_order_relaxed);
-    if (total < node_.connections_max) log_stranger(peer, local->socket.port);
+    log_refusal(peer, local->socket.port, total >= node_.connections_max);
     close(accepted);
     return true;
   }

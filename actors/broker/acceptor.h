@@ -37,7 +37,7 @@ class Acceptor final : public Pinned {
   Accepted& place(int fd, std::vector<AcceptedSockets>& by_loop);
   void hand_out(std::vector<AcceptedSockets> by_loop);
   bool accept_one(int fd, std::vector<AcceptedSockets>& by_loop);
-  void log_stranger(const net::Peer& peer, std::uint16_t port);
+  void log_refusal(const net::Peer& peer, std::uint16_t port, bool is_full);
   void pause_accepting();
   void close_all();
 
@@ -51,7 +51,7 @@ class Acceptor final : public Pinned {
   event* resume_event_ = nullptr;
   // The listener settings for clients that the node itself runs: plain MQTT, without an address.
   std::shared_ptr<net::Listener> for_own_;
-  std::uint64_t next_stranger_line_us_ = 0;
+  std::uint64_t next_refusal_line_us_ = 0;
   std::uint64_t last_number_ = 0;  // the last broker::Peer::number assigned
 };
 

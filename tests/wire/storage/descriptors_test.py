@@ -34,6 +34,13 @@ def test_sinks_and_services_take_their_part_from_the_clients():
         until(lambda: node.samples("skald_connections_limit") == [712], "a lower limit")
 
 
+@OWN
+def test_the_log_tells_why_a_full_node_closes_a_connection():
+    with Configured(LISTENER, descriptors=256) as node:
+        equal(len(fill_up(node)), 32)
+        node.wait_for_log("may not connect .* limit of open files")
+
+
 @slow
 @OWN
 @memory(512)
