@@ -61,9 +61,12 @@ const char* why_outdated(const records::Table& table, const Identity& identity) 
       identity.signed_ms >= creation_of(table, identity.tenant, identity.user).since_ms)
     return nullptr;
   if (identity.signed_ms == 0)
-    return "the name of the tenant or user was used before, so the token needs the claim iat";
-  return is_before_tenant ? "the token or certificate is older than the tenant"
-                          : "the token or certificate is older than the user";
+    return "the tenant or user was deleted and added again, so the token needs the claim iat";
+  return is_before_tenant
+             ? "the tenant was deleted and added again, and the token or certificate is dated "
+               "before that; issue a new one, and do not backdate it"
+             : "the user was deleted and added again, and the token or certificate is dated before "
+               "that; issue a new one, or see `user delete --forget`";
 }
 
 records::Changes erase_accounts_of(const records::Table& table, std::string_view tenant,

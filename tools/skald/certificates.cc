@@ -52,15 +52,17 @@ bool extend(X509* paper, X509* issuer, int what, const char* value) {
   return added;
 }
 
+/// A peer whose clock is this much behind still accepts a new certificate.
+constexpr long kBackdateS = 3600;
+
 /// Creates an unsigned certificate without extensions.
-Paper blank(const std::string& common_name, EVP_PKEY* key, int days) {
+Paper blank(const std::string& common_name, EVP_PKEY* key, int days, long backdate_s) {
   Paper paper(X509_new());
   std::uint64_t serial = 0;
   RAND_bytes(reinterpret_cast<unsigned char*>(&serial), sizeof serial);
   X509_set_version(paper.get(), X509_VERSION_3);
   ASN1_INTEGER_set_uint64(X509_get_serialNumber(paper.get()), serial >> 1);
-  // Backdate the certificate, so that a peer whose clock is an hour behind accepts it.
-  X509_gmtime_adj(X509_getm_notBefore(paper.get()), -3600);
+  X509_gmtime_adj(X509_getm_notBefore(paper.get()), -backdate_s);
   X509_time_adj_ex(X509_getm_notAfter(paper.get()), days, 0, nullptr);
   X509_set_pubkey(paper.get(), key);
   X509_NAME_add_entry_by_txt(X509_get_subject_name(paper.get()), "CN", MBSTRING_UTF8,
@@ -94,7 +96,8 @@ Status add_to_list(X509_CRL* list, X509* paper, ASN1_TIME* now) {
 }
 
 Result<Certificate> issue(const Certificate& authority, const std::string& common_name,
-                          const char* usage, const std::string& names, int days) {
+                          const char* usage, const std::string& names, int days,
+                          long backdate_s = kBackdateS) {
   if (common_name.size() > kMaxCommonName) {
     return Error{common_name + ": longer than the 64 bytes that a certificate can hold"};
   }
@@ -102,7 +105,7 @@ Result<Certificate> issue(const Certificate& authority, const std::string& commo
   const auto issuer_key = from_pem<Key>(authority.key, PEM_read_bio_PrivateKey);
   const Key key(EVP_EC_gen("P-256"));
   if (issuer == nullptr || issuer_key == nullptr || key == nullptr) return failed();
-  const Paper paper = blank(common_name, key.get(), days);
+  const Paper paper = blank(common_name, key.get(), days, backdate_s);
   X509_set_issuer_name(paper.get(), X509_get_subject_name(issuer.get()));
   if (!extend(paper.get(), issuer.get(), NID_basic_constraints, "critical,CA:FALSE") ||
       !extend(paper.get(), issuer.get(), NID_key_usage, "critical,digitalSignature") ||
@@ -119,7 +122,7 @@ Result<Certificate> issue(const Certificate& authority, const std::string& commo
 Result<Certificate> make_authority(int days, const char* name) {
   const Key key(EVP_EC_gen("P-256"));
   if (key == nullptr) return failed();
-  const Paper paper = blank(name, key.get(), days);
+  const Paper paper = blank(name, key.get(), days, kBackdateS);
   X509_set_issuer_name(paper.get(), X509_get_subject_name(paper.get()));
   if (!extend(paper.get(), paper.get(), NID_basic_constraints, "critical,CA:TRUE,pathlen:0") ||
       !extend(paper.get(), paper.get(), NID_key_usage, "critical,keyCertSign,cRLSign") ||
@@ -146,7 +149,7 @@ Result<Certificate> make_server_certificate(const Certificate& authority, const 
 
 Result<Certificate> make_device_certificate(const Certificate& authority, const std::string& user,
                                             int days) {
-  return issue(authority, user, "clientAuth", "", days);
+  return issue(authority, user, "clientAuth", "", days, /*backdate_s=*/0);
 }
 
 Result<std::string> make_revocation_list(const Certificate& authority, const std::string& before,

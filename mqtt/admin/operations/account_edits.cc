@@ -17,6 +17,9 @@ using Exists = auth::AccountEditor::Exists;
 
 constexpr std::size_t kUserSecretBytes = 16;
 constexpr std::size_t kTokenSecretBytes = 32;
+constexpr const char* kOldLoginsRefused =
+    "the name was used before, so certificates and tokens that are dated before now stay refused, "
+    "as do tokens without iat";
 
 std::string random_bytes(std::size_t count, const RandomBits& random) {
   std::string bytes;
@@ -39,6 +42,7 @@ std::string words_for(const Deletion& deletion) {
 /// A visitor with one overload for each account command.
 struct Edits {
   auth::AccountEditor& editor;
+  const auth::Directory& users;
   const RandomBits& random;
   std::uint64_t now_ms;
   WallTime wall;
@@ -91,7 +95,8 @@ struct Edits {
     if (q.roles == "-") saved.text += "; it has the role none, and may do nothing";
     if (!edit.roles && is_new) saved.text += "; it has no role, so " + without_roles;
     if (is_new && admits_unlisted && editor.is_deleted(q.name))
-      saved.notes.emplace_back("earlier tokens and certificates with its name stay refused");
+      saved.notes.push_back(std::string(kOldLoginsRefused) +
+                            "; to admit them, run `user delete --forget`, and add the user again");
     const Status set = set_user(edit, generates, is_new ? Exists::no : Exists::yes, keep, saved);
     if (editor.has_disabled())
       saved.text += "; it is disabled, because its roles bound its client ids";
@@ -161,7 +166,10 @@ struct Edits {
     return done(editor.delete_role(q.name), q.name, "is deleted");
   }
   Answer operator()(const AddTenant& q) {
-    return done(editor.add_tenant(q.name), q.name, "is added");
+    std::string text = "is added";
+    if (admits_unlisted && auth::is_deleted_tenant(users.tenant_state(q.name)))
+      text.append("; ").append(kOldLoginsRefused);
+    return done(editor.add_tenant(q.name), q.name, text);
   }
   Answer operator()(const DisableTenant& q) {
     return done(editor.enable_tenant(q.name, false), q.name, "is disabled");
@@ -211,6 +219,7 @@ Answer edit_accounts(const Question& command, const Accounts& accounts, records:
   Answer answer = Refused{"no actor answers this"};
   const std::string& role = accounts.files.auth.default_role;
   Edits edit{editor,
+             accounts.users,
              accounts.random,
              accounts.now_ms,
              accounts.wall,

@@ -16,7 +16,7 @@ from tests.wire.auth.tokens import SECRET, token
 from tests.wire.harness import OWN, folder, main, on_one_and_three, slow
 from tests.wire.listeners.transports import TLS, TlsClient
 from tests.wire.messages import leave
-from tools.testbed import check, equal, until
+from tools.testbed import check, equal, run, until
 from tools.testbed.packets import NOT_AUTHORIZED, prop, publish
 
 TENANTS = USED, FRESH = "twice", "fresh"
@@ -181,6 +181,33 @@ def test_what_was_signed_for_an_earlier_tenant_or_user_admits_no_device(count):
                   "new ones, from the second after the deletion")
             fleet.ctl(f"{noun} delete {name} --forget --yes")
             equal(admitted(*old), forgotten, f"the forgotten {noun}")
+
+
+@OWN
+def test_skald_cert_makes_a_certificate_that_a_used_name_accepts_at_once():
+    with Fleet(1, "") as fleet:
+        place = pathlib.Path(fleet.folder.name, "made", "clients")
+
+        def make(user):
+            equal(run("cert", "--dir", str(place.parent), "--device", user)[0], 0)
+            return tuple(str(place / f"{user}.{ending}".replace("/", "_"))
+                         for ending in ("pem", "key"))
+
+        def login(certificate):
+            link = TlsClient(fleet.node.ports[TLS], fleet.authority, own=certificate)
+            fleet.node.clients.append(link)
+            return link.login("")
+        old = make(f"{USED}/old")
+        with open(fleet.authority.file, "ab") as trusted:
+            trusted.write((place / "authority.pem").read_bytes())
+        fleet.ctl("reload")
+        for noun, name, user in (("user", "joe", "joe"), ("tenant", USED, f"{USED}/new")):
+            check("stay refused" not in fleet.ctl(f"{noun} add {name}"), "a fresh name")
+            fleet.ctl(f"{noun} delete {name} --yes")
+            check("stay refused" in fleet.ctl(f"{noun} add {name}"), f"the warning of {noun} add")
+            equal(login(make(user)), 0, noun)
+        equal(login(old), NOT_AUTHORIZED)
+        fleet.node.wait_for_log("the tenant was deleted and added again")
 
 
 @OWN
