@@ -60,7 +60,7 @@ def numbers(sections, first=None):
 TABLES = {
     "mqtt-3.1.1.txt": ("MQTT 3.1.1", numbers(NUMBERS_311)),
     "mqtt-5.0.txt": ("MQTT 5.0", numbers(NUMBERS_5, {"2.2.1": 2})),
-    "attacks.txt": ("Attacks", [str(n) for n in range(1, 62)]),
+    "attacks.txt": ("Attacks", [str(n) for n in range(1, 64)]),
 }
 
 
