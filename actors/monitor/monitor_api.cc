@@ -27,6 +27,12 @@ constexpr std::uint64_t kQuestionUs = 60'000'000 + api::Turns::kWaitUs;
 /// By this much, the body of a reader's `diff` may exceed what the present set-up needs.
 constexpr std::size_t kReaderBytes = 8 << 20;
 
+/// Each lesser role shares its connections like a tenant, so that it cannot take all of them.
+std::string owner_of_connection(const config::ApiToken& token) {
+  if (!token.tenant.empty() || token.role == config::Role::operate) return token.tenant;
+  return "(" + std::string(config::name_of(token.role)) + ")";
+}
+
 std::optional<http::Response> refusal_of_method(const http::Request& request) {
   if (request.method == "GET" || request.method == "HEAD") return std::nullopt;
   return http::Response{.status = 405,
@@ -41,7 +47,7 @@ std::optional<http::Response> Monitor::screen(std::uint64_t number, const http::
   if (!head.path.starts_with(api::kRoot)) return answer(number, head);
   follow_stored_tokens();
   const api::ApiHandler::Reply reply = api_handler_.identify(head);
-  if (reply.token) http_->trust(number, reply.token->tenant);
+  if (reply.token) http_->trust(number, owner_of_connection(*reply.token));
   if (reply.token && api::may_send_set_up(*reply.token, head)) {
     // Escapes can triple a text. Readers have their own place, so that none keeps `apply` out.
     const std::size_t most = 3 * config::kMaxSetUpBytes + http::Server::kSmallBody;
@@ -116,7 +122,7 @@ std::optional<http::Response> Monitor::ask(std::uint64_t number, const http::Req
   follow_stored_tokens();
   api::ApiHandler::Reply reply = api_handler_.take(request, parsed);
   if (reply.token) token_uses_.used(*reply.token, Clock::wall_ms());
-  if (reply.token) http_->trust(number, reply.token->tenant);
+  if (reply.token) http_->trust(number, owner_of_connection(*reply.token));
   note_refusal(request, reply.response, reply.token);
   if (reply.response) return reply.response;
   const std::string& tenant = reply.token->tenant;
