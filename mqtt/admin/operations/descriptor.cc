@@ -44,7 +44,12 @@ void describe_answer(Descriptor& to) {
   if constexpr (requires { &A::scope; }) {
     to.set_scope = [](Answer& any, Scope scope) { any.get<A>().scope = std::move(scope); };
   } else if constexpr (requires { &A::asked; }) {
-    to.set_scope = [](Answer& any, Scope scope) { any.get<A>().asked = scope.asked; };
+    // Such an answer cannot say that it is incomplete.
+    static_assert(!requires { &Q::finish; });
+    to.set_scope = [](Answer& any, Scope scope) {
+      any.get<A>().asked = scope.asked;
+      if (!scope.silent.empty()) any = Refused{"the node is too busy to answer in time; try again"};
+    };
   }
 }
 

@@ -376,7 +376,7 @@ const std::string* tenant_read_by(const Question& question) {
 std::size_t bytes_read_for(const Answer& answer) {
   std::size_t bytes = 0;
   const auto add = [&bytes](const auto& rows) {
-    for (const auto& row : rows) bytes += row.bytes;
+    for (const auto& row : rows) bytes += row.payload.empty() ? 0 : row.bytes;
   };
   if (const auto* queue = answer.get_if<Queue>()) add(queue->messages);
   if (const auto* retained = answer.get_if<Retained>()) add(retained->messages);

@@ -94,6 +94,17 @@ BOOST_AUTO_TEST_CASE(all_actors_and_nodes_are_awaited) {
   BOOST_TEST(gatherings.size() == 0U);
 }
 
+BOOST_AUTO_TEST_CASE(a_list_without_a_scope_is_whole_or_refused) {
+  Retained part;
+  part.messages.emplace_back().topic = "a";
+  BOOST_TEST(gathered(ListRetained{}, {part}).get<Retained>().messages.size() == 1U);
+  Gatherings gatherings(kSelf);
+  gatherings.begin(1, ListRetained{}, 1, {}, 0);
+  gatherings.heard(1, 0, {part, "read"});
+  gatherings.tick(timing::kGatherUs + 1);
+  BOOST_TEST(gatherings.take_ready().answers.at(0).second.is<Refused>());
+}
+
 BOOST_AUTO_TEST_CASE(silent_nodes_are_named) {
   Gatherings gatherings(kSelf);
   gatherings.begin(1, first(0), 1, {kOther, kThird}, 0);
