@@ -10,6 +10,7 @@
 #include <map>
 
 #include "actors/net/chain.h"
+#include "actors/net/serial_number.h"
 #include "actors/net/tls_files.h"
 #include "config/base/free_by.h"
 #include "config/base/hex.h"
@@ -206,8 +207,9 @@ std::int64_t expiry_of(const X509* certificate) {
   return seconds_of(X509_get0_notAfter(certificate));
 }
 
-std::int64_t start_of(const X509* certificate) {
-  return seconds_of(X509_get0_notBefore(certificate));
+std::uint64_t issue_time_of(const X509* certificate) {
+  const std::int64_t begins_s = seconds_of(X509_get0_notBefore(certificate));
+  return time_in_serial_number(certificate).value_or(1000 * std::max<std::int64_t>(begins_s, 1));
 }
 
 std::string text_of_name(const X509_NAME* name) {

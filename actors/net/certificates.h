@@ -32,8 +32,8 @@ std::vector<Expiry> outgoing_expiries(const config::Options& options);
 
 /// The certificate's expiry time, in seconds since 1970.
 std::int64_t expiry_of(const X509* certificate);
-/// The time from which it is valid, likewise.
-std::int64_t start_of(const X509* certificate);
+/// The time in its serial number, or else the start of its validity; in ms since 1970, never 0.
+std::uint64_t issue_time_of(const X509* certificate);
 /// Writes a subject or issuer as in RFC 2253, such as "CN=meter-7,O=Example".
 std::string text_of_name(const X509_NAME* name);
 /// Returns the certificate's common name (CN), or an empty string if it has none.

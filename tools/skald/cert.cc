@@ -90,9 +90,6 @@ int revoke_certificate(const CertArguments& arguments) {
 }
 
 int certify_devices(const CertArguments& arguments, const Certificate& authority) {
-  // Certificates count whole seconds. One from the second in which a script has deleted a user, and
-  // added it again, would be refused as that of the deleted user.
-  sleep(1);
   for (const std::string& user : arguments.nodes) {
     if (user.empty() || user.find_first_of("+#") != std::string::npos)
       return complain(user + ": cannot be the name of a device");

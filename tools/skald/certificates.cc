@@ -9,6 +9,8 @@
 
 #include <memory>
 
+#include "actors/net/serial_number.h"
+#include "actors/process/clock.h"
 #include "config/base/free_by.h"
 #include "gossip/hello.h"
 
@@ -52,17 +54,15 @@ bool extend(X509* paper, X509* issuer, int what, const char* value) {
   return added;
 }
 
-/// A peer whose clock is this much behind still accepts a new certificate.
-constexpr long kBackdateS = 3600;
-
 /// Creates an unsigned certificate without extensions.
-Paper blank(const std::string& common_name, EVP_PKEY* key, int days, long backdate_s) {
+Paper blank(const std::string& common_name, EVP_PKEY* key, int days) {
   Paper paper(X509_new());
   std::uint64_t serial = 0;
   RAND_bytes(reinterpret_cast<unsigned char*>(&serial), sizeof serial);
   X509_set_version(paper.get(), X509_VERSION_3);
-  ASN1_INTEGER_set_uint64(X509_get_serialNumber(paper.get()), serial >> 1);
-  X509_gmtime_adj(X509_getm_notBefore(paper.get()), -backdate_s);
+  actors::net::set_serial_number(paper.get(), actors::Clock::wall_ms(), serial);
+  // Backdate the certificate, so that a peer whose clock is an hour behind accepts it.
+  X509_gmtime_adj(X509_getm_notBefore(paper.get()), -3600);
   X509_time_adj_ex(X509_getm_notAfter(paper.get()), days, 0, nullptr);
   X509_set_pubkey(paper.get(), key);
   X509_NAME_add_entry_by_txt(X509_get_subject_name(paper.get()), "CN", MBSTRING_UTF8,
@@ -96,8 +96,7 @@ Status add_to_list(X509_CRL* list, X509* paper, ASN1_TIME* now) {
 }
 
 Result<Certificate> issue(const Certificate& authority, const std::string& common_name,
-                          const char* usage, const std::string& names, int days,
-                          long backdate_s = kBackdateS) {
+                          const char* usage, const std::string& names, int days) {
   if (common_name.size() > kMaxCommonName) {
     return Error{common_name + ": longer than the 64 bytes that a certificate can hold"};
   }
@@ -105,7 +104,7 @@ Result<Certificate> issue(const Certificate& authority, const std::string& commo
   const auto issuer_key = from_pem<Key>(authority.key, PEM_read_bio_PrivateKey);
   const Key key(EVP_EC_gen("P-256"));
   if (issuer == nullptr || issuer_key == nullptr || key == nullptr) return failed();
-  const Paper paper = blank(common_name, key.get(), days, backdate_s);
+  const Paper paper = blank(common_name, key.get(), days);
   X509_set_issuer_name(paper.get(), X509_get_subject_name(issuer.get()));
   if (!extend(paper.get(), issuer.get(), NID_basic_constraints, "critical,CA:FALSE") ||
       !extend(paper.get(), issuer.get(), NID_key_usage, "critical,digitalSignature") ||
@@ -122,7 +121,7 @@ Result<Certificate> issue(const Certificate& authority, const std::string& commo
 Result<Certificate> make_authority(int days, const char* name) {
   const Key key(EVP_EC_gen("P-256"));
   if (key == nullptr) return failed();
-  const Paper paper = blank(name, key.get(), days, kBackdateS);
+  const Paper paper = blank(name, key.get(), days);
   X509_set_issuer_name(paper.get(), X509_get_subject_name(paper.get()));
   if (!extend(paper.get(), paper.get(), NID_basic_constraints, "critical,CA:TRUE,pathlen:0") ||
       !extend(paper.get(), paper.get(), NID_key_usage, "critical,keyCertSign,cRLSign") ||
@@ -149,7 +148,7 @@ Result<Certificate> make_server_certificate(const Certificate& authority, const 
 
 Result<Certificate> make_device_certificate(const Certificate& authority, const std::string& user,
                                             int days) {
-  return issue(authority, user, "clientAuth", "", days, /*backdate_s=*/0);
+  return issue(authority, user, "clientAuth", "", days);
 }
 
 Result<std::string> make_revocation_list(const Certificate& authority, const std::string& before,

@@ -23,7 +23,6 @@ inline constexpr const char* kClientAuthority = "Skald client authority";
 Result<Certificate> make_server_certificate(const Certificate& authority, const std::string& host,
                                             int days);
 /// Makes a certificate that is valid only for a client, whose user name is `user`.
-/// It is not backdated, because a node would take it for that of an earlier user of the name.
 Result<Certificate> make_device_certificate(const Certificate& authority, const std::string& user,
                                             int days);
 /// Makes the certificate of the node whose `node.name` is `node`, in the environment `env`.

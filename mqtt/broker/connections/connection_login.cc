@@ -56,8 +56,7 @@ void Connection::log_in() {
   origin.loopback = peer_.loopback;
   peer_.dialect.translate(session_.connect_packet(), origin);
   if (const auto shown = origin.certified_user ? transport_.certificate() : std::nullopt)
-    origin.certified_ms =
-        1000 * static_cast<std::uint64_t>(std::max<std::int64_t>(shown->begins_s, 1));
+    origin.certified_ms = shown->issued_ms;
   if (host_.parts.drain.is_on()) {
     return refuse(codec::ReasonCode::use_another_server, End::server_busy, host_.parts.drain.why());
   }
