@@ -179,6 +179,12 @@ bool is_dry_run(const Question& question) {
 Status prepare(Question& question) {
   const Descriptor& descriptor = descriptor_of(question);
   const Parameters all = descriptor.parameters(question);
+  for (const Parameter& one : all) {
+    // A page may be shorter than asked for, so a greater `limit` needs no refusal.
+    auto* const* number = std::get_if<std::uint64_t*>(&one.value);
+    if (number != nullptr && one.name == std::string_view("limit"))
+      **number = std::min(**number, one.value.bounds.most);
+  }
   if (const Status fits = check_bounds(all); !fits) return fits;
   for (const Parameter& one : all) {
     auto* const* text = std::get_if<std::string*>(&one.value);

@@ -162,7 +162,7 @@ def values_of(key, schema, usual):
     if schema["type"] == "integer":
         yield schema.get("maximum", 2**63 - 1), None
         if "maximum" in schema:
-            yield schema["maximum"] + 1, schema["maximum"]
+            yield schema["maximum"] + 1, None if key == "limit" else schema["maximum"]
     elif schema["type"] == "array":
         count, size = schema["maxItems"], schema["x-maxBytes"]
         room = min(size, BODY_BYTES - 2000 - 15 * min(count, 40_000))
