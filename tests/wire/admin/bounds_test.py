@@ -1,6 +1,7 @@
 """What a permitted request may cost: the bounds of parameters, and set-ups of many megabytes.
 See also tests/scripts/api/bounds.txt."""
 import concurrent.futures
+import contextlib
 import json
 import os
 import signal
@@ -30,7 +31,9 @@ def test_each_parameter_at_its_greatest_size_leaves_all_others_alone():
             status, text = site.perform(one)
             what = f"{one.name} {one.key} by {one.token}: {status} {text[:300]}"
             check(status < 500 and (" of " not in one.token or PRIVATE not in text), what)
-            if one.beyond is None:
+            if (one.name, one.key) == ("diff", "toml") and one.token in ("read", "watch"):
+                equal(status, 413, what)  # far more than the present set-up
+            elif one.beyond is None:
                 check(status != 413 and f"{one.key} must have at most" not in text and
                       f"{one.key} must be at most" not in text, what)
             # Such a tenant or topic is beyond the token. A sender's own topics replace those given.
@@ -41,6 +44,34 @@ def test_each_parameter_at_its_greatest_size_leaves_all_others_alone():
             equal([one for one in new if one not in old], [one for one in old if one not in new])
         status, answer = site.api.call("POST", "diff", site.tokens["read"], toml=exported)
         equal((status, answer.get("differences", answer)), (200, []))
+
+
+@slow
+@OWN
+def test_the_tokens_of_a_tenant_cannot_take_export_from_the_operator():
+    with Site(1) as site, concurrent.futures.ThreadPoolExecutor(4) as pool:
+        site.ctl("tenant", "add", "shop")
+        own = site.add("token", "own", "--role", "operate", "--tenant", "shop")
+
+        def ask(operation, name, size, token=own, **more):
+            answer = site.api.call("POST", operation, token, name=name, **more,
+                                   filter=f"{name}/".ljust(size, "\\"))[1]
+            return answer.get("error", {}).get("message", "done")
+
+        equal(ask("stream-add", "short", 10), "done")
+        answers = list(pool.map(lambda i: ask("declare", f"q{i}", 4096), range(1400)))
+        full = answers[-1]
+        check("32 MiB" in full and 1300 < answers.count("done") < 1350, answers.count("done"))
+        equal([ask("stream-add", "long", 4096), ask("stream-set", "short", 4096)], [full, full])
+        equal(ask("declare", "q0", 4096, prefetch=5), "done", "a change that needs no room")
+        equal(ask("declare", "ours", 4096, site.tokens["operate"], tenant="shop"), "done")
+        exported = site.ask("export", "read")["toml"]
+        check(len(exported) > 10_000_000, "more than a reader may send beyond the set-up")
+        status, answer = site.api.call("POST", "diff", site.tokens["read"], toml=exported)
+        equal((status, answer.get("differences", answer)), (200, []))
+        for name in ("q0", "q1", "q2", "q3", "q4", "q5", "q6", "q7"):
+            equal(site.api.call("POST", "undeclare", own, name=name, yes=True)[0], 200)
+        equal(ask("stream-add", "long", 4096), "done")
 
 
 def applied(site, toml):
@@ -85,18 +116,37 @@ def test_a_long_body_needs_a_set_up_and_leaves_room_for_another_role():
         own = site.add("token", "own", "--role", "operate", "--tenant", "default")
         for request, status in ((head("apply", reader), b"413"), (head("diff", own), b"413"),
                                 (head("publish", operator), b"413"), (head("diff", "x"), b"401"),
+                                (head("diff", reader, 9 << 20), b"413"),
                                 (head("diff", operator, 1 << 30), b"413")):
             equal(send(site.api.admin, request)[9:12], status, request)
         slow_reader = site.api.link()
         slow_reader.send(head("diff", reader))
         check(b"100 Continue" in slow_reader.sock.recv(100), "the first has the place of its role")
-        check(b" 429 " in send(site.api.admin, head("diff", reader)), "the second waits")
+        for token in (reader, site.tokens["watch"]):
+            check(b" 429 " in send(site.api.admin, head("diff", token)), "the second waits")
         equal(site.api.call("POST", "apply", operator, toml="#" * (2 << 20))[0], 200)
         slow_reader.close()
         for body, words in (({"toml": "a = [" + "1," * 1_100_000 + "]"}, "1048576 keys and values"),
                             ({"toml": "", "file": [1] * 600_000}, "524288 values")):
             answer = site.api.call("POST", "diff", operator, **body)[1]
             check(words in json.dumps(answer), answer)
+
+
+@OWN
+def test_no_lesser_role_takes_all_kept_connections():
+    with Site(1) as site, contextlib.ExitStack() as links:
+        def is_kept(token):
+            link = links.enter_context(contextlib.closing(site.api.link()))
+            link.request("GET", "/api/nothing", headers={"Authorization": f"Bearer {token}"})
+            with link.getresponse() as answer:
+                answer.read()
+                return answer.headers["Connection"] == "keep-alive"
+
+        others = [site.add("token", role, "--role", role) for role in ("publish", "send")]
+        for token in (site.tokens["read"], site.tokens["watch"], *others):
+            while is_kept(token):
+                pass
+            check(is_kept(site.tokens["operate"]), "the operator has a place")
 
 
 @slow

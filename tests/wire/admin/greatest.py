@@ -205,7 +205,7 @@ def walk(site):
             yield Request(token, name, method, "", usual, None)
             for key, schema in schemas.items():
                 if key == "toml" and name == "diff" and token != "read":
-                    continue  # such a text takes seconds, and the roles above add nothing
+                    continue  # such a text takes seconds, and `apply` tries it for the operator
                 for value, beyond in values_of(key, schema, usual.get(key, "")):
                     yield Request(token, name, method, key, {**usual, key: value}, beyond)
     for name in ("cancel-all", "kick", "end-sessions", "clear", "purge", "stream-purge", "erase"):
