@@ -119,7 +119,9 @@ void add_parameter(Command& command, const admin::Parameter& parameter) {
       return number ? std::to_string(*number) : text;
     });
     // The help shows a range only if it is narrow enough to matter.
-    if (const auto& bounds = parameter.value.bounds; bounds.most <= 100'000)
+    auto bounds = parameter.value.bounds;
+    if (parameter.word == "--limit") bounds.least = 1;  // the node takes 0 for the most
+    if (bounds.most <= 100'000)
       option->check(CLI::Range(bounds.least, bounds.most))->capture_default_str();
   }
 }
