@@ -94,7 +94,7 @@ void Traffic::tick() {
   constexpr std::size_t kBytesOfVeryMany = 16 << 20;
   if (now_ms_ < second_ms_ + kSecondMs) return;
   second_ms_ = now_ms_;
-  std::size_t active = 0;
+  std::size_t needed = 0;
   for (auto& [name, tenant] : tenants_) {
     for (Sampler* sampler : {&tenant.publishes, &tenant.connects}) {
       const std::size_t before = charge_of(*sampler);
@@ -102,11 +102,13 @@ void Traffic::tick() {
       sampler->trim(SIZE_MAX, now_ms_);
       if (charge_of(*sampler) != before) charge({name, sampler});
     }
-    active += tenant.publishes.bytes() + tenant.connects.bytes() > 0;
+    // A tenant adds only what it uses, and a step. Otherwise a flood could fill the rest.
+    if (const std::size_t held = charge_of(tenant.publishes) + charge_of(tenant.connects))
+      needed += std::min(held + kStepBytes, kTenantBytesLeast);
   }
   // It shrinks slowly, so that one step has little to do.
-  capacity_ = std::clamp(std::max(active * kTenantBytesLeast, capacity_ - kTenantBytesLeast),
-                         kBytesMax, kBytesOfVeryMany);
+  capacity_ =
+      std::clamp(std::max(needed, capacity_ - kTenantBytesLeast), kBytesMax, kBytesOfVeryMany);
   shorten(pool_.resize(capacity_));
   values_.trim(capacity_, now_ms_);
 }
