@@ -90,6 +90,19 @@ BOOST_AUTO_TEST_CASE(a_quiet_tenant_is_exact_beside_a_busy_one_and_so_is_that_on
   BOOST_TEST(loop.traffic.bytes() == 0U);
 }
 
+BOOST_AUTO_TEST_CASE(many_quiet_tenants_give_a_flood_no_more_room) {
+  Loop loop;
+  std::vector<std::string> quiet(1000);
+  for (std::size_t i = 0; i < quiet.size(); ++i)
+    loop.publish(quiet[i] = std::to_string(i), "sensor", "a");
+  for (unsigned second = 0; second < 100; ++second, loop.next_second()) {
+    for (unsigned i = 0; i < 200; ++i) loop.publish(kRed, "busy", std::string(250, 'a'));
+  }
+  BOOST_TEST(loop.traffic.bytes() <= Traffic::kBytesMax);
+  for (const std::string& one : quiet)
+    BOOST_TEST(loop.traffic.tenants().at(one).publishes.samples().size() == 1U);
+}
+
 BOOST_AUTO_TEST_CASE(one_connect_in_a_storm_is_no_reconnect) {
   Loop loop;
   for (unsigned i = 0; i < 5000; ++i) loop.traffic.connected(kRed, std::to_string(i));
