@@ -15,8 +15,8 @@ struct DescriptorBudget {
   /// Raises the process's limit as far as the system allows, and divides it.
   static DescriptorBudget of_process();
 
-  /// What remains for clients. Of `started`, the options count that need a restart; of `in_force`,
-  /// the sinks, bridges and services.
+  /// The number of descriptors for MQTT clients. `started` gives the options that need a restart,
+  /// and `in_force` the present sinks, bridges and login services.
   std::uint64_t clients(std::size_t loops, const config::Options& started,
                         const config::Options& in_force) const;
 

@@ -22,8 +22,8 @@ void for_each_declared(
 /// Blocks while it asks the ranges. Fails if one that has a route is missing from their answers.
 /// With `only_of_sinks`, it asks only for the queues of sinks.
 Result<Declared> list_declared(const Node& node, BlockingCalls& calls, bool only_of_sinks);
-/// What a queue or stream holds, by a list that begins with it. Fails if its ranges have not
-/// answered.
+/// Counts the messages of the queue or stream `id`, from a page that lists it. Fails if its ranges
+/// have not answered.
 Result<setup::Held> held_by(const setup::Id& id, const Queues& list);
 Result<setup::Held> held_by(const setup::Id& id, const Streams& list);
 

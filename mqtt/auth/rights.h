@@ -52,7 +52,7 @@ struct Rule {
 /// * Roles: subscribe rules do not affect which messages a client may receive.
 enum class Dialect : std::uint8_t { skald, topic_lines, pattern_lines, emqx, role };
 
-/// What roles allow each of their users, over all its connections (role.h). 0: no limit.
+/// The limits that roles set for one user, over all that user's connections (role.h). 0: no limit.
 struct UserLimits {
   std::uint64_t stored_bytes_per_second = 0;
   std::uint64_t delayed_messages = 0;

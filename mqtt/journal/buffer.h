@@ -54,7 +54,7 @@ class Buffer {
 
  private:
   using Sums = tenant::FairPool<Event, Event>;
-  /// What one author has added of one kind or command.
+  /// Counts one author's events of one kind or command, in this minute.
   struct Tally {
     std::uint64_t events = 0;
     Event rest{};  // the sum of those that have no entry

@@ -1,5 +1,5 @@
-// What the records of a tenant's users and bans cost it (mqtt/tenant/cost.h). Every node keeps them
-// in memory and on disk. Pure.
+// The memory and disk that a tenant is charged for its users and bans (mqtt/tenant/cost.h). Every
+// node keeps these records in both. Pure.
 #pragma once
 
 #include <string_view>

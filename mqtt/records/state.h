@@ -34,7 +34,7 @@ class State {
   Status load(const range::Record& record);
 
   const Table& table() const { return table_; }
-  /// What each tenant's records cost (cost.h).
+  /// The memory and disk that each tenant's users and bans take (cost.h).
   tenant::Ledger& ledger() { return ledger_; }
   /// Returns a copy of the table, or null if no command has succeeded since the last call.
   TableRef take_news();

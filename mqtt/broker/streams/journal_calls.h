@@ -18,8 +18,8 @@ namespace skald::broker {
 
 class JournalCalls {
  public:
-  /// What one tenant, or all strangers together, may write in 31 days. Their further events
-  /// displace only other such events.
+  /// The bytes of events that one tenant, or all strangers together, may add in 31 days. Events
+  /// beyond that go to stream::kJournalSurplus, where they displace only each other.
   static constexpr std::uint64_t kAllowanceBytes = 256 << 10;
 
   struct Events {
