@@ -36,8 +36,8 @@ Result<MqttNode::Files> read_files(const std::string& name, std::uint64_t versio
 }  // namespace
 
 bool Nodes::knows(std::string_view command) {
-  constexpr std::string_view kAll[] = {"start", "add",  "stop",  "kill", "freeze",
-                                       "cut",   "heal", "clock", "disk"};
+  constexpr std::string_view kAll[] = {"start", "add",   "stop", "kill",     "freeze",  "cut",
+                                       "heal",  "clock", "disk", "snapshot", "rollback"};
   return std::ranges::count(kAll, command) > 0;
 }
 
@@ -53,6 +53,8 @@ Lines Nodes::run(const std::string& command, Words& words, bool waits) {
   if (command == "kill") {
     for (MqttNode* one : take_nodes(words, true)) one->crash();
   }
+  if (command == "snapshot") snapshot(words);
+  if (command == "rollback") roll_back(words);
   if (command == "cut") cut(words);
   if (command == "heal") cluster().links.calm();
   if (command == "freeze" || command == "clock" || command == "disk") {
@@ -95,6 +97,12 @@ Lines Nodes::found(Words& words, bool waits) {
 void Nodes::prepare(MqttNode& node) {
   node.capacity = capacity_;
   node.on_begin_anew = [] {};
+  node.on_rebuild = [this, &node](MqttNode& blank) {
+    node.crash();
+    std::swap(node.is_retired, blank.is_retired);
+    prepare(blank);
+    blank.start();
+  };
   node.read_files = [this, &node] { return read_files(node.address, ++reads_); };
 }
 
@@ -107,8 +115,9 @@ Lines Nodes::start(const std::vector<MqttNode*>& nodes, bool waits) {
   // It ends a whole number of seconds after the start, and at least one after the nodes are ready.
   // So the monitors have had a round, and times hardly depend on the seed.
   const sim::Micros end = scheduler_.now() + kLongestWait;
+  const auto serves = [this](const MqttNode* one) { return named(one->address).serves(); };
   for (pass(cluster().nodes.size() == 1 ? kSecond : 4 * kSecond);
-       !std::ranges::all_of(nodes, &MqttNode::serves); pass(kSecond)) {
+       !std::ranges::all_of(nodes, serves); pass(kSecond)) {
     if (scheduler_.now() >= end) return {"a node does not serve after a minute"};
   }
   pass(kSecond);
@@ -121,6 +130,23 @@ void Nodes::stop(const std::vector<MqttNode*>& nodes, bool waits) {
   while (waits && std::ranges::any_of(nodes, &MqttNode::is_up)) {
     if (scheduler_.now() >= end) throw ScriptError("a node has not stopped after a minute");
     pass(kSecond);
+  }
+}
+
+void Nodes::snapshot(Words& words) {
+  const std::string name = words.next("the name of the snapshot");
+  for (MqttNode* one : take_nodes(words, std::nullopt))
+    snapshots_[{name, one->address}] = {one, one->copy_disk()};
+}
+
+/// A node that has rebuilt itself since gets its former identity back.
+void Nodes::roll_back(Words& words) {
+  const std::string name = words.next("the name of the snapshot");
+  for (MqttNode* one : take_nodes(words, false)) {
+    const auto found = snapshots_.find({name, one->address});
+    if (found == snapshots_.end()) throw ScriptError(one->address + " has no snapshot " + name);
+    std::swap(one->is_retired, found->second.of->is_retired);
+    found->second.put_back();
   }
 }
 
@@ -143,22 +169,23 @@ sim::MqttCluster& Nodes::cluster() {
 }
 
 MqttNode& Nodes::named(const std::string& name) {
-  for (const auto& one : cluster().nodes) {
+  for (MqttNode* one : cluster().in_use()) {
     if (name.empty() ? one->is_up() : one->address == name) return *one;
   }
   if (name.empty()) return *cluster().nodes.front();
   throw ScriptError("there is no node " + name + "; they are called n1, n2 and so on");
 }
 
-std::vector<MqttNode*> Nodes::take_nodes(Words& words, bool are_up) {
+std::vector<MqttNode*> Nodes::take_nodes(Words& words, std::optional<bool> are_up) {
+  const auto is_other = [are_up](const MqttNode* one) { return are_up && one->is_up() != *are_up; };
   std::vector<MqttNode*> all;
   while (const auto name = words.next()) {
-    if (all.emplace_back(&named(*name))->is_up() != are_up)
-      throw ScriptError(*name + (are_up ? " is down" : " is up"));
+    if (is_other(all.emplace_back(&named(*name))))
+      throw ScriptError(*name + (*are_up ? " is down" : " is up"));
   }
   if (!all.empty()) return all;
   all = cluster().in_use();
-  std::erase_if(all, [are_up](const MqttNode* one) { return one->is_up() != are_up; });
+  std::erase_if(all, is_other);
   return all;
 }
 

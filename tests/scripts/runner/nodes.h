@@ -5,6 +5,8 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <optional>
 #include <string>
 
@@ -33,10 +35,17 @@ class Nodes {
   Lines start(const std::vector<sim::MqttNode*>& nodes, bool waits);
   void prepare(sim::MqttNode& node);
   void stop(const std::vector<sim::MqttNode*>& nodes, bool waits);
+  void snapshot(Words& words);
+  void roll_back(Words& words);
   void cut(Words& words);
   sim::MqttCluster& cluster();
-  /// The named nodes, or else all that are up, or all that are down.
-  std::vector<sim::MqttNode*> take_nodes(Words& words, bool are_up);
+  /// The named nodes, or else all that are up, all that are down, or all.
+  std::vector<sim::MqttNode*> take_nodes(Words& words, std::optional<bool> are_up);
+
+  struct Snapshot {
+    sim::MqttNode* of = nullptr;
+    std::function<void()> put_back;
+  };
 
   const std::uint64_t seed_;
   sim::Scheduler scheduler_;
@@ -44,6 +53,7 @@ class Nodes {
   tenant::Amount capacity_;
   std::uint64_t reads_ = 0;  // of files
   std::optional<sim::MqttCluster> cluster_;
+  std::map<std::pair<std::string, std::string>, Snapshot> snapshots_;  // by name and node
 };
 
 }  // namespace skald::script

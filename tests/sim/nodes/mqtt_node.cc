@@ -243,11 +243,13 @@ const std::vector<problem::Problem>& MqttNode::problems() const {
   return monitor_->watch().problems();
 }
 
-std::function<void()> MqttNode::copy_disk(bool only_stores) {
+std::function<void()> MqttNode::copy_disk(bool only_stores, MqttNode* onto) {
+  MqttNode& to = onto != nullptr ? *onto : *this;
   std::vector<std::function<void()>> copies;
-  for (const auto& store : stores_) copies.push_back(store->copy_disk());
-  return [this, copies, only_stores, directory = directory_] {
-    if (!only_stores) directory_ = directory;
+  for (const StoreKind kind : kStoreKinds) copies.push_back(store(kind).copy_disk(to.store(kind)));
+  return [&to, copies, only_stores, directory = directory_] {
+    SKALD_ASSERT(!to.up_);
+    if (!only_stores) to.directory_ = directory;
     for (const auto& put_back : copies) put_back();
   };
 }

@@ -204,9 +204,10 @@ class MqttNode final : private broker::Shared {
   /// Raises the format level like `skald ctl level`, and runs the simulation until the answer
   /// arrives. Requires: the node serves.
   Status raise_level(std::uint32_t level);
-  /// Copies the disk, and returns a function that restores the copy. The node must be down for
-  /// both. With `only_stores`, the copy is without the Directory.
-  std::function<void()> copy_disk(bool only_stores = false);
+  /// Copies the disk, and returns a function that restores the copy, here or `onto` another node,
+  /// which must be down then. The copy of a running node has what a power cut would leave. With
+  /// `only_stores`, the copy is without the Directory.
+  std::function<void()> copy_disk(bool only_stores = false, MqttNode* onto = nullptr);
   /// Damages the disk for good. The node may be up or down.
   void rot(Rot how, StoreKind kind = StoreKind::inbox);
   /// Like `skald ctl scrub --no-wait`.

@@ -93,10 +93,13 @@ void MqttNode::StoreShell::crash() {
   is_lost_ |= !opens;
 }
 
-std::function<void()> MqttNode::StoreShell::copy_disk() {
-  return [this, log = log_, engine = *engine_] {
-    log_ = log;
-    use_engine(engine);
+std::function<void()> MqttNode::StoreShell::copy_disk(StoreShell& onto) {
+  store::MemoryEngine engine = *engine_;
+  if (process_) engine.crash(0);
+  return [&onto, log = log_, engine, is_lost = is_lost_] {
+    onto.log_ = log;
+    onto.is_lost_ = is_lost;
+    onto.use_engine(engine);
   };
 }
 

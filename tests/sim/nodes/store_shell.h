@@ -34,7 +34,7 @@ class MqttNode::StoreShell final : private stores::Node {
   /// Call this when the process dies, after Disk::crash().
   void crash();
   /// See MqttNode::copy_disk().
-  std::function<void()> copy_disk();
+  std::function<void()> copy_disk(StoreShell& onto);
   /// The next write of the data fails, and the data cannot be reopened for `duration`.
   void break_data(Micros duration);
   void rot(Rot how);
