@@ -33,11 +33,29 @@ Result<MqttNode::Files> read_files(const std::string& name, std::uint64_t versio
   return MqttNode::Files{std::move(loaded->options), *users};
 }
 
+void change_clock(const std::string& command, MqttNode& node, const std::string& value) {
+  sim::MachineClock& clock = node.machine_clock();
+  const bool is_back = value.starts_with('-');
+  const auto with_sign = [is_back](std::uint64_t size) {
+    return static_cast<std::int64_t>(size) * (is_back ? -1 : 1);
+  };
+  if (command == "uptime") {
+    clock.step_boot(Words::duration_in(value));
+  } else if (command == "drift") {
+    clock.drift(with_sign(Words::number_in(value.substr(is_back), 500'000)));
+  } else if (value == "right" || value == "unset") {
+    node.set_clock(value == "right" ? clock.true_us() : 10 * kSecond);
+  } else {
+    node.step_clock(with_sign(Words::duration_in(value.substr(is_back)) / 1000));
+  }
+}
+
 }  // namespace
 
 bool Nodes::knows(std::string_view command) {
-  constexpr std::string_view kAll[] = {"start", "add",   "stop", "kill",     "freeze",  "cut",
-                                       "heal",  "clock", "disk", "snapshot", "rollback"};
+  constexpr std::string_view kAll[] = {"start", "add",  "stop",     "kill",  "freeze",
+                                       "cut",   "heal", "clock",    "drift", "uptime",
+                                       "disk",  "snapshot", "rollback"};
   return std::ranges::count(kAll, command) > 0;
 }
 
@@ -57,16 +75,15 @@ Lines Nodes::run(const std::string& command, Words& words, bool waits) {
   if (command == "rollback") roll_back(words);
   if (command == "cut") cut(words);
   if (command == "heal") cluster().links.calm();
-  if (command == "freeze" || command == "clock" || command == "disk") {
+  if (command == "clock" || command == "uptime" || command == "drift") {
+    MqttNode& node = named(words.next("the node"));
+    change_clock(command, node, words.next("the amount"));
+  }
+  if (command == "freeze" || command == "disk") {
     MqttNode& node = named(words.next("the node"));
     const std::string value = words.next(command == "disk" ? "the size" : "the duration");
     if (command == "freeze") node.pause(Words::duration_in(value));
     if (command == "disk") node.capacity.disk = Words::number_in(value);
-    if (command == "clock") {
-      const bool is_back = value.starts_with('-');
-      const auto ms = static_cast<std::int64_t>(Words::duration_in(value.substr(is_back)) / 1000);
-      node.step_clock(is_back ? -ms : ms);
-    }
   }
   words.end();
   return {};

@@ -119,9 +119,11 @@ std::uint64_t Words::number_in(const std::string& text, std::uint64_t most) {
 }
 
 sim::Micros Words::duration_in(const std::string& text) {
+  constexpr std::uint64_t kHour = 3'600'000, kDay = 24 * kHour, kYear = 365 * kDay;
   return sim::kMillisecond *
-         with_unit(text,
-                   {{"ms", 1}, {"s", 1000}, {"m", 60'000}, {"h", 3'600'000}, {"d", 86'400'000}});
+         with_unit(
+             text,
+             {{"ms", 1}, {"s", 1000}, {"m", 60'000}, {"h", kHour}, {"d", kDay}, {"y", kYear}});
 }
 
 }  // namespace skald::script

@@ -38,7 +38,7 @@ void MqttNode::tick_loops() {
     if ((loop->since_tick_ms += broker::TimingWheel::kTickMs) < loop->broker->tick_period_ms())
       continue;
     loop->since_tick_ms = 0;
-    tell(loop->index, [this](broker::Broker& broker) { broker.tick(scheduler_.now()); });
+    tell(loop->index, [this](broker::Broker& broker) { broker.tick(monotonic_us()); });
   }
 }
 
@@ -129,7 +129,7 @@ void MqttNode::end_round(Loop& loop) {
   loop.round_comes = false;
   loop.broker->set_time(wall_us() / 1000);
   loop.broker->new_burst();
-  const Micros now = scheduler_.now();
+  const Micros now = monotonic_us();
   const Micros wait = loop.broker->end_round(now, wall_us());
   if (wait != 0 && std::exchange(loop.alarm, now + wait) != now + wait) {
     after(wait, [this, &loop] { input(loop, [](broker::Broker&) {}); });
@@ -199,7 +199,7 @@ void MqttNode::carry_out(Loop& loop) {
   if (ready.watch_throttle && !std::exchange(loop.throttle_watched, true)) {
     after(inbox::InsertThrottle::kTickUs, [this, &loop] {
       loop.throttle_watched = false;
-      input(loop, [this](broker::Broker& broker) { broker.tick_throttle(scheduler_.now()); });
+      input(loop, [this](broker::Broker& broker) { broker.tick_throttle(monotonic_us()); });
     });
   }
 }
@@ -261,7 +261,7 @@ void MqttNode::answer_for_earlier_epoch(const wire::DeliveryBatch& batch) {
 /// Returns the times at which the node's leases expire. See NodeState::act_until_us.
 broker::Leases MqttNode::leases() const {
   if (alone()) return {};
-  return {scheduler_.now(), std::min(store(StoreKind::dist).serve_until(), epoch_until_),
+  return {monotonic_us(), std::min(store(StoreKind::dist).serve_until(), epoch_until_),
           epoch_until_, store(StoreKind::retain).serve_until()};
 }
 

@@ -22,10 +22,6 @@
 namespace skald::sim {
 namespace {
 
-/// The wall-clock time at which a simulation starts. It is in 2023, so that time stamps are never
-/// near 0.
-constexpr std::uint64_t kWallStartUs = 1'700'000'000ULL * kSecond;
-
 auth::DirectoryRef nobody(bool has_tenants) {
   auto made =
       auth::Directory::make({.allow_anonymous = has_tenants, .certified_users = has_tenants});
@@ -86,8 +82,9 @@ MqttNode::MqttNode(NodeId id, const MqttNodeOptions& options, MqttCluster& clust
       trace_(trace),
       random_(random),
       disk_(scheduler, random_.fork(), options.disk),
-      wall_base_(kWallStartUs + mix_seed(options.clock_skew + id.value) % (options.clock_skew + 1)),
       view_(std::make_unique<View>(*this)) {
+  set_clock(machine_clock_.true_us() +
+            mix_seed(options.clock_skew + id.value) % (options.clock_skew + 1));
   users_ = nobody(options.has_tenants);
   file_ = std::make_shared<const setup::File>(options.config, *users_);
   if (options.voters != 0) directory_.cluster = ClusterId{1};
@@ -107,7 +104,8 @@ void MqttNode::start() {
   trace_.fold(1, id_.value, process_);
   if (trace_.loud()) trace_.say(id_.value, "starts");
   clock_ = node::ClockDifference(directory_.clock);
-  wall_base_ = machine_base_ - (machine_ms() - clock_.at_start(machine_ms())) * 1000;
+  wall_base_ = machine_clock_.wall_us() - monotonic_us() -
+               (machine_ms() - clock_.at_start(machine_ms())) * 1000;
   epoch_ = {id_, EpochNumber{0}};
   level_ = kOldestLevel;
   rewritten_.clear();
@@ -135,7 +133,11 @@ void MqttNode::start() {
 }
 
 void MqttNode::step_clock(std::int64_t by_ms) {
-  machine_base_ += static_cast<std::uint64_t>(by_ms) * 1000;
+  set_clock(machine_clock_.wall_us() + static_cast<std::uint64_t>(by_ms) * 1000);
+}
+
+void MqttNode::set_clock(Micros us) {
+  machine_clock_.set_wall(us);
   if (up_) watch_clock(state().has_epoch());
 }
 
@@ -381,7 +383,7 @@ void MqttNode::beat(std::uint64_t beat_ms) {
     post(kControl, [this] { monitor_->tick(); });
     admin_->tick();
   }
-  tell_keeper([this](broker::RouteKeeper& keeper) { keeper.tick(scheduler_.now()); });
+  tell_keeper([this](broker::RouteKeeper& keeper) { keeper.tick(monotonic_us()); });
 }
 
 std::uint64_t MqttNode::used_disk() const {
@@ -469,7 +471,7 @@ void MqttNode::start_loops() {
   serves_ = true;
   if (trace_.loud()) trace_.say(id_.value, "serves");
   if (admin_) {
-    view_->published.answered_us = scheduler_.now();
+    view_->published.answered_us = monotonic_us();
     rules_.take(*records_, author());
     tell_rules();
   }

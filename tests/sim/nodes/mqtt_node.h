@@ -42,6 +42,7 @@
 #include "mqtt/tenant/changes.h"
 #include "mqtt/tenant/usage.h"
 #include "tests/sim/engine/disk.h"
+#include "tests/sim/engine/machine_clock.h"
 #include "tests/sim/engine/scheduler.h"
 #include "tests/sim/engine/trace.h"
 #include "tests/sim/nodes/mqtt_links.h"
@@ -190,6 +191,9 @@ class MqttNode final : private broker::Shared {
   void crash();
   /// Sets the machine's clock forwards or backwards. Node time follows only at a start.
   void step_clock(std::int64_t by_ms);
+  /// Sets it to `us` since 1970.
+  void set_clock(Micros us);
+  MachineClock& machine_clock() { return machine_clock_; }
   /// Freezes the process for `duration`.
   void pause(Micros duration);
   /// Stops the node as SIGTERM does. Requires: state().has_loops().
@@ -390,8 +394,9 @@ class MqttNode final : private broker::Shared {
   void after(Micros delay, Letter letter);
   /// Runs `letter` now, or when the frozen process resumes.
   void awake(Letter letter);
-  std::uint64_t wall_us() const { return wall_base_ + scheduler_.now(); }
-  std::uint64_t machine_ms() const { return (machine_base_ + scheduler_.now()) / 1000; }
+  Micros monotonic_us() const { return machine_clock_.boot_us(); }
+  std::uint64_t wall_us() const { return wall_base_ + monotonic_us(); }
+  std::uint64_t machine_ms() const { return machine_clock_.wall_us() / 1000; }
   /// Does the work of ClockWatch::look().
   void watch_clock(bool has_epoch);
   WallTime wall_time() const override { return clock_.wall_time(); }
@@ -453,8 +458,8 @@ class MqttNode final : private broker::Shared {
   Random random_;
   Disk disk_;
   Directory directory_;
-  std::uint64_t wall_base_;                  // node time at the start of the simulation
-  std::uint64_t machine_base_ = wall_base_;  // the same for the machine's clock
+  MachineClock machine_clock_{scheduler_};
+  std::uint64_t wall_base_ = MachineClock::kStartUs;  // node time less monotonic_us()
   node::ClockDifference clock_;
   std::vector<std::unique_ptr<StoreShell>> stores_;  // dist, inbox, retain
   std::uint64_t process_ = 0;

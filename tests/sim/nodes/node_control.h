@@ -58,7 +58,7 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
   void on_peer(Machine peer, bool connected) override;
   bool answers() const override { return node_.paused_until_ == 0; }
   // cluster::Environment
-  std::uint64_t now_us() const override { return node_.scheduler_.now(); }
+  std::uint64_t now_us() const override { return node_.monotonic_us(); }
   std::uint64_t wall_us() const override { return node_.wall_us(); }
   std::uint64_t silent_us(NodeId node) const override;
   std::uint64_t clients() const override { return node_.sockets_.size(); }

@@ -14,7 +14,7 @@ MqttNode::Monitor::Monitor(MqttNode& node)
 }
 
 void MqttNode::Monitor::begin_anew() {
-  view_.published = {node_.scheduler_.now()};
+  view_.published = {node_.monotonic_us()};
   statistics_.emplace(view_);
 }
 
@@ -30,7 +30,7 @@ void MqttNode::Monitor::take(auto report) {
     View::Published& to = view_.published;
     for (const std::string& name : round.ended) to.readings.erase(name);
     for (const auto& [name, one] : round.readings) to.readings[name] = one;
-    to.answered_us = node_.scheduler_.now();
+    to.answered_us = node_.monotonic_us();
     to.history = round.history;
     to.outlook = round.outlook;
   });

@@ -75,7 +75,7 @@ class MqttNode::StoreShell final : private stores::Node {
     Micros alarm = 0;
   };
 
-  std::uint64_t now_us() const override { return node_.scheduler_.now(); }
+  std::uint64_t now_us() const override { return node_.monotonic_us(); }
   std::uint64_t wall_us() const override { return node_.wall_us(); }
   std::uint64_t silent_us(NodeId node) const override {
     return node_.cluster_.links.silent_us(node_.machine(), static_cast<Machine>(node.value));
