@@ -5,6 +5,9 @@
 #include <algorithm>
 #include <vector>
 
+#include "mqtt/publication_codec.h"
+#include "mqtt/queue/blank.h"
+
 namespace skald::stream {
 namespace {
 
@@ -15,6 +18,16 @@ constexpr std::size_t kCompressFromBytes = 1024;
 /// Writes a record whose key does not exist.
 void add(Step& step, std::string key, std::string value) {
   step.writes.push_back({range::Write::Kind::put, std::move(key), std::move(value), true});
+}
+
+Skew skew_of(std::string_view messages, std::uint64_t stamp_ms) {
+  Skew skew{Skew::kMaxMs, -Skew::kMaxMs};
+  mqtt::PublicationView message;
+  for (Reader in(messages); !in.rest().empty() && mqtt::read_publication(in, message);) {
+    const std::int64_t ms = Skew::signed_ms(message.info.stamp_ms) - Skew::signed_ms(stamp_ms);
+    if (!queue::is_placeholder(message)) skew.add({ms, ms});
+  }
+  return skew.least_ms <= skew.most_ms ? skew : Skew{};
 }
 
 }  // namespace
@@ -30,9 +43,25 @@ std::string block_value(Block block) {
   return kFormat.encode(kNoLevel, block);
 }
 
+/// A step of the wall clock begins a new chunk, so that a search by time stays exact. But the
+/// messages of nodes whose clocks differ must not get a chunk each.
+bool Log::parts_at(const Skew& next, std::uint64_t now_ms) const {
+  constexpr std::int64_t kStepMs = 10'000;
+  constexpr std::uint64_t kTwoChunksMs = 60'000;
+  const std::optional<Skew>& skew = open().skew;
+  return skew &&
+         (next.least_ms < skew->least_ms - kStepMs || next.most_ms > skew->most_ms + kStepMs) &&
+         (chunks_.size() == 1 || chunks_[chunks_.size() - 2].first_ms + kTwoChunksMs <= now_ms);
+}
+
 void Log::append(Step& step, std::string_view messages, std::span<const std::uint32_t> keys) {
-  if (open().messages >= kChunkMessages || open().blocks >= kChunkBlocks) close(step);
+  const Skew skew = skew_of(messages, step.now_ms);
+  if (open().messages >= kChunkMessages || open().blocks >= kChunkBlocks ||
+      parts_at(skew, step.now_ms))
+    close(step);
   Chunk& chunk = chunks_.back();
+  if (chunk.messages == 0 && step.level >= 4) chunk.skew = skew;
+  if (chunk.skew) chunk.skew->add(skew);
   const auto count = static_cast<std::uint32_t>(keys.size());
   const std::size_t before = entries_.size();
   for (std::size_t i = 0; i < keys.size(); ++i) {
@@ -61,7 +90,7 @@ void Log::write_tail(Step& step) const {
   const std::string_view rest =
       std::string_view(entries_).substr(entries_.size() / kPageBytes * kPageBytes);
   queue::put(step.writes, record_key(prefix_, Tag::tail),
-             kFormat.encode(kNoLevel, Tail{open(), rest}));
+             kFormat.encode(step.level, Tail{open(), rest}));
 }
 
 void Log::close(Step& step) {
@@ -75,7 +104,7 @@ void Log::close(Step& step) {
     add(step, record_key(prefix_, Tag::index, chunk.first + i), std::move(buckets[i]));
   for (std::size_t page = 0; page < entries_.size() / kPageBytes; ++page)
     queue::erase(step.writes, record_key(prefix_, Tag::page, page));
-  add(step, record_key(prefix_, Tag::chunk, chunk.first), kFormat.encode(kNoLevel, chunk));
+  add(step, record_key(prefix_, Tag::chunk, chunk.first), kFormat.encode(step.level, chunk));
   std::string().swap(entries_);
   begin_chunk();
   write_tail(step);

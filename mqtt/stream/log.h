@@ -1,6 +1,6 @@
 // The messages of one partition: its blocks, in chunks, with an index by key (records.h).
 //
-// Owned by its Partition. It keeps 56 bytes of memory for each chunk, and the entries of the open
+// Owned by its Partition. It keeps 80 bytes of memory for each chunk, and the entries of the open
 // chunk. It never reads the store.
 #pragma once
 
@@ -56,6 +56,7 @@ class Log {
   std::size_t memory() const { return chunks_.size() * sizeof(Chunk) + entries_.size(); }
 
  private:
+  bool parts_at(const Skew& next, std::uint64_t now_ms) const;
   void begin_chunk() { chunks_.push_back({open().end(), open().end_block()}); }
   void write_tail(Step& step) const;
 

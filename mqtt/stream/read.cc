@@ -55,12 +55,11 @@ class Reading {
     out_.was_overtaken = from_.offset < partition_.first();
     if (out_.was_overtaken) from_ = {partition_.first()};
     if (to_.offset >= end_.offset) to_ = end_;
-    if (const Bound since = first_since(fetch_.window.since_ms); since.offset > from_.offset) {
+    if (const Bound since = begin_of_times(); since.offset > from_.offset) {
       from_ = since;
       out_.was_overtaken = false;
     }
-    if (const Bound until = first_since(fetch_.window.until_ms); until.offset < to_.offset)
-      to_ = until;
+    if (const Bound until = end_of_times(); until.offset < to_.offset) to_ = until;
     if (from_.offset == end_.offset) from_ = end_;
   }
 
@@ -143,13 +142,45 @@ class Reading {
     if (offset == chunk.first) return chunk.first_block;
     return first_block(chunk, [offset](const Block& one) { return one.first > offset; }).block - 1;
   }
-  Bound first_since(std::uint64_t time_ms) {
-    const auto chunk = std::ranges::partition_point(log_.chunks(), [time_ms](const Chunk& one) {
-      return one.messages > 0 && one.last_ms < time_ms;
-    });
-    if (chunk == log_.chunks().end() || chunk->messages == 0) return end_;
-    if (chunk->first_ms >= time_ms) return {chunk->first, chunk->first_block};
-    return first_block(*chunk, [time_ms](const Block& one) { return one.stamp_ms >= time_ms; });
+
+  /// The stamps of those Appends to the chunk that may have wanted messages.
+  Period stamps_in(const Chunk& chunk) const {
+    constexpr std::int64_t kDayMs = 86'400'000;
+    const Period stamps{fetch_.window.since_ms, fetch_.window.until_ms};
+    if (!chunk.skew || !fetch_.shown) return stamps;
+    const std::int64_t since_ms = Skew::signed_ms(fetch_.shown->since_ms);
+    // A reader takes all that follows its start. What was written on a clock far ahead would seem
+    // recent for years, and make each reader start there.
+    if (fetch_.max_bytes == 0 &&
+        chunk.skew->most_ms > since_ms - Skew::signed_ms(stamps.since_ms) + kDayMs)
+      return stamps;
+    const auto stamp = [](std::uint64_t shown_ms, std::int64_t skew_ms) -> std::uint64_t {
+      if (shown_ms == Window::kNever) return shown_ms;
+      return std::max<std::int64_t>(0, Skew::signed_ms(shown_ms) - skew_ms);
+    };
+    return {stamp(fetch_.shown->since_ms, chunk.skew->most_ms),
+            stamp(fetch_.shown->until_ms, chunk.skew->least_ms)};
+  }
+  Bound first_since(const Chunk& chunk, std::uint64_t time_ms) {
+    if (chunk.first_ms >= time_ms) return {chunk.first, chunk.first_block};
+    if (chunk.last_ms < time_ms) return {chunk.end(), chunk.end_block()};
+    return first_block(chunk, [time_ms](const Block& one) { return one.stamp_ms >= time_ms; });
+  }
+  // Wall times may go back, so any chunk may have wanted messages.
+  Bound begin_of_times() {
+    for (const Chunk& chunk : log_.chunks()) {
+      const std::uint64_t since_ms = fetch_.window.since_ms == 0 ? 0 : stamps_in(chunk).since_ms;
+      if (chunk.messages > 0 && chunk.last_ms >= since_ms) return first_since(chunk, since_ms);
+    }
+    return end_;
+  }
+  Bound end_of_times() {
+    if (fetch_.window.until_ms == Window::kNever) return end_;
+    for (auto chunk = log_.chunks().rbegin(); chunk != log_.chunks().rend(); ++chunk) {
+      const std::uint64_t until_ms = stamps_in(*chunk).until_ms;
+      if (chunk->messages > 0 && chunk->first_ms < until_ms) return first_since(*chunk, until_ms);
+    }
+    return {log_.chunks().front().first, log_.chunks().front().first_block};
   }
 
   /// The blocks of the chunk that lie in the window and may have a match, in order.
@@ -157,6 +188,9 @@ class Reading {
     const std::uint64_t first = std::max(from_.block, chunk.first_block);
     const std::uint64_t end = std::min(to_.block, chunk.end_block());
     std::vector<std::uint64_t> blocks;
+    if (const Period stamps = stamps_in(chunk);
+        chunk.last_ms < stamps.since_ms || chunk.first_ms >= stamps.until_ms)
+      return blocks;
     if (!key_) {
       blocks.resize(end - std::min(end, first));
       std::iota(blocks.begin(), blocks.end(), first);
@@ -182,7 +216,7 @@ class Reading {
       const std::string_view rest = reader.rest();
       if (!mqtt::read_publication(reader, message)) break;
       if (offset >= from_.offset && offset < to_.offset && !queue::is_placeholder(message) &&
-          matches(message.topic))
+          shown_.contains(message.info.stamp_ms) && matches(message.topic))
         matches_.push_back(
             {offset, message.info.stamp_ms, rest.substr(0, rest.size() - reader.rest().size())});
     }
@@ -228,6 +262,7 @@ class Reading {
   const std::optional<Key> key_ = partition_.declaration().layout().key_fixed_by(fetch_.filter);
   const bool takes_all_ = fetch_.filter == partition_.declaration().settings.filter &&
                           partition_.declaration().first_filter.empty();
+  const Period shown_ = fetch_.shown.value_or(Period{});
   Bound from_ = fetch_.window.from;
   Bound to_ = fetch_.window.to;
   Fetched out_;

@@ -14,7 +14,9 @@
 // that a rebuild can seek past them.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -40,6 +42,29 @@ inline constexpr std::size_t kRecordBytes = 28;
 inline constexpr std::size_t kEntryBytes = 6;
 inline constexpr std::size_t kPageEntries = 128;
 
+/// How far the wall times that some messages show are ahead of the stamps of their Appends.
+struct Skew {
+  std::int64_t least_ms = 0;
+  std::int64_t most_ms = 0;
+
+  void add(const Skew& more) {
+    least_ms = std::min(least_ms, more.least_ms);
+    most_ms = std::max(most_ms, more.most_ms);
+  }
+  void fields(auto& f) {
+    auto least = static_cast<std::uint64_t>(least_ms), most = static_cast<std::uint64_t>(most_ms);
+    f.fixed(least, most);
+    if (f.reads()) *this = {static_cast<std::int64_t>(least), static_cast<std::int64_t>(most)};
+    f.check(least_ms >= -kMaxMs && least_ms <= most_ms && most_ms <= kMaxMs);
+  }
+
+  /// Greater times count as this one, so that no sum overflows.
+  static constexpr std::int64_t kMaxMs = 1LL << 60;
+  static std::int64_t signed_ms(std::uint64_t ms) {
+    return static_cast<std::int64_t>(std::min<std::uint64_t>(ms, kMaxMs));
+  }
+};
+
 /// Consecutive blocks, which are indexed and erased together.
 struct Chunk {
   static constexpr std::uint32_t kBucketEntries = 512;  ///< on average
@@ -53,6 +78,7 @@ struct Chunk {
   // The stamps of its first and last Append.
   std::uint64_t first_ms = 0;
   std::uint64_t last_ms = 0;
+  std::optional<Skew> skew{};  ///< unknown if the chunk began below level 4
 
   Offset end() const { return first + messages; }
   std::uint64_t end_block() const { return first_block + blocks; }
@@ -62,6 +88,7 @@ struct Chunk {
   std::uint64_t bucket_of(std::uint32_t key) const { return key * buckets() >> 32; }
   void fields(auto& f) {
     f(first, first_block, messages, blocks, entries, bytes, first_ms, last_ms);
+    if (f.since(4)) f(skew);
   }
 };
 

@@ -35,7 +35,16 @@ std::optional<Fetch> Scan::wanted_by(const Cursor& cursor, bool retries) const {
                cursor.window(),
                waits ? kLiveBytes : std::max(share, cursor.needs()),
                options_.backward,
-               waits};
+               waits,
+               shown()};
+}
+
+std::optional<Period> Scan::shown() const {
+  if (options_.since_ms == 0 && options_.until_ms == Window::kNever) return std::nullopt;
+  const auto of = [this](std::uint64_t ms) {
+    return ms == Window::kNever ? ms : options_.wall.of(ms);
+  };
+  return Period{of(options_.since_ms), of(options_.until_ms)};
 }
 
 Cursor* Scan::next() {

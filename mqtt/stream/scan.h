@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "config/base/wall_time.h"
 #include "mqtt/stream/cursor.h"
 
 namespace skald::stream {
@@ -20,8 +21,10 @@ class Scan {
 
   struct Options {
     std::string filter{};
+    // Node times. Messages are found by the wall times that these are now, according to `wall`.
     std::uint64_t since_ms = 0;
     std::uint64_t until_ms = Window::kNever;
+    WallTime wall{};
     /// Where to go on. It is ignored unless it is one of this stream and filter.
     Position position{};
     bool backward = false;
@@ -56,6 +59,7 @@ class Scan {
 
  private:
   std::uint64_t share() const { return options_.buffer_bytes / cursors_.size(); }
+  std::optional<Period> shown() const;
 
   const std::uint64_t birth_;
   Options options_;

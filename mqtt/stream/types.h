@@ -190,11 +190,20 @@ struct Window {
 
   Bound from{};
   Bound to{kNoOffset};  ///< exclusive
-  // Node times, which are compared with the stamps of Appends.
+  // Node times, which are compared with the stamps of Appends; but see Fetch::shown.
   std::uint64_t since_ms = 0;
   std::uint64_t until_ms = kNever;  ///< exclusive
 
   void fields(auto& f) { f(from, to, since_ms, until_ms); }
+};
+
+/// The wall times between which messages are wanted, by the times that they show.
+struct Period {
+  std::uint64_t since_ms = 0;
+  std::uint64_t until_ms = Window::kNever;  ///< exclusive
+
+  bool contains(std::uint64_t ms) const { return ms >= since_ms && ms < until_ms; }
+  void fields(auto& f) { f(since_ms, until_ms); }
 };
 
 /// Asks the leader of a partition for the messages of a window that match a filter.
@@ -205,8 +214,14 @@ struct Fetch {
   std::uint64_t max_bytes = 0;  ///< of Fetched::messages; 0 only turns times into offsets
   bool backward = false;
   bool waits = false;  ///< at the end of the log, wait a while for more
+  /// Only messages of this period are taken. In a chunk that knows its Skew (records.h), it also
+  /// replaces the times of the window.
+  std::optional<Period> shown{};
 
-  void fields(auto& f) { f(birth, filter, window, max_bytes, backward, waits); }
+  void fields(auto& f) {
+    f(birth, filter, window, max_bytes, backward, waits);
+    if (f.since(4)) f(shown);
+  }
 };
 
 struct Fetched {

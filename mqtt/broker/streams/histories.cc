@@ -114,6 +114,7 @@ void Histories::locate(const std::string& tenant, const dist::QueueReceiver& str
 void Histories::begin(const std::string& tenant, const dist::QueueReceiver& stream,
                       stream::Scan::Options options, std::size_t limit, Done done, Take take) {
   const std::uint64_t id = ++last_id_;
+  options.wall = loop_.node.shared.wall_time();
   const std::string name(topic::parse_stream(stream.queue).name);
   const auto source = std::make_shared<StreamFetches::Source>(
       fetches_, tenant, name, stream.layout, std::move(options), [this, id] { go_on(id, false); });

@@ -47,6 +47,7 @@ struct Replica {
     for (const std::string& topic : topics) {
       mqtt::PublicationView message;
       message.info.qos = codec::QoS::at_least_once;
+      message.info.stamp_ms = now_ms + ahead_ms;
       message.topic = topic;
       message.payload = payload;
       queue::add_message(block, message);
@@ -86,8 +87,9 @@ struct Replica {
   Machine machine;
   std::string inbox = queue::inbox_of(partition_id("s", 0));
   std::map<std::string, std::string> records;
-  static constexpr std::uint32_t level = kLevelNow;
+  std::uint32_t level = kLevelNow;
   queue::Append::Room room = queue::Append::Room::any;
+  std::uint64_t ahead_ms = 0;  ///< of the wall clock
   std::uint64_t now_ms = 1'000'000;
   std::uint64_t last_number = 0;
   std::size_t cost_bytes = 0;  ///< of all fetches

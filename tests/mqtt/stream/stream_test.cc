@@ -208,6 +208,7 @@ BOOST_AUTO_TEST_SUITE_END()
 /// A stream under random commands, and the list of all that it was given.
 struct Compared : OneStream {
   explicit Compared(std::uint64_t seed) : random(seed) {
+    level = seed % 3 == 0 ? 3 : 4;
     declare({random.one_in(2) ? 1U << 30 : 200'000U, random.one_in(2) ? 0U : 60U});
   }
   std::string key() { return "s/" + std::to_string(random.below(keys)); }
@@ -216,9 +217,10 @@ struct Compared : OneStream {
     if (random.one_in(300)) run(Purge{});
     if (random.one_in(100)) run(Change{.max_bytes = random.between(1024, 2'000'000)});
     wait(random.one_in(2) ? 0 : random.below(1000));
+    if (level >= 4 && random.one_in(30)) ahead_ms = random.below(300'000);  // the clock is set
     std::vector<std::string> topics(random.between(1, random.one_in(2) ? 3 : 256));
     for (std::string& topic : topics)
-      given.emplace_back(topic = key() + (random.one_in(2) ? "/a" : ""), now_ms);
+      given.emplace_back(topic = key() + (random.one_in(2) ? "/a" : ""), now_ms + ahead_ms);
     append(topics, std::string(random.one_in(50) ? 3000 : random.below(20), 'x'));
   }
 

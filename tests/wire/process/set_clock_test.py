@@ -73,6 +73,24 @@ def test_a_sink_tells_wall_time():
         is_about(int(got["id"].replace("-", "")[:12], 16), 0, "the time in the id")
 
 
+@brokers(None)
+def test_history_finds_earlier_messages_at_their_own_time():
+    """The node starts with the time of its stop, and NTP answers later."""
+    with wrong_by(-2 * DAY, 1) as (site, clock):
+        def found(*times):
+            return len(site.ask("history", "s/a", *times)["messages"])
+
+        ctl(site.data(0), "stream", "add", "past", "s/#")
+        writer = site.nodes[0].client()
+        for number in range(1, 21):
+            writer.exchange(publish("s/a", "x", 1, number), puback(number))
+        site.stop()
+        site.start_all()
+        set_right(site, clock)
+        equal(found("--since", "49h", "--until", "47h"), 20, "messages at their own time")
+        equal(found("--since", "1h"), 0, "messages of the last hour")
+
+
 @slow
 @brokers(None)
 def test_a_node_that_was_down_meanwhile_expires_nothing_at_a_cold_start():
