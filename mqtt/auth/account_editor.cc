@@ -48,10 +48,11 @@ void give_credential(StoredUser& user, const UserEdit& edit, std::string_view te
   const bool is_repeated = text == user.credential().text();  // as by a repeated import
   // An old one that the first use would end proves that the devices do not have the present one.
   const bool may_be_in_use = user.keeps_old_until_end;
-  if (user.old_until_ms <= edit.now_ms || (may_be_in_use && !is_repeated))
-    user.old = user.credential();
+  const std::uint64_t end_ms = edit.wall ? user.old_end_ms(*edit.wall) : user.old_until_ms;
+  if (end_ms <= edit.now_ms || (may_be_in_use && !is_repeated)) user.old = user.credential();
   user.keeps_old_until_end = edit.until_end || (may_be_in_use && is_repeated);
   user.old_until_ms = edit.now_ms + std::uint64_t{1000} * edit.keep_old_s;
+  user.old_until_wall_ms = edit.wall ? edit.wall->of(user.old_until_ms) : 0;
   if (edit.keep_old_s == 0 || user.old.text().empty() || user.old.text() == text) user.end_old();
   user.hash = edit.hash ? text : "";
   user.digest = edit.secret ? text : "";

@@ -37,6 +37,8 @@ struct UserEdit {
   std::uint32_t keep_old_s = 0;
   bool until_end = false;    ///< see StoredUser::keeps_old_until_end; needs level 4
   std::uint64_t now_ms = 0;  ///< node time
+  /// Absent while the wall clock is in doubt: no end is then judged or stored by it.
+  std::optional<WallTime> wall{};
 
   int credentials() const {
     return hash.has_value() + secret.has_value() + certificate.has_value() +

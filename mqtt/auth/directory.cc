@@ -216,11 +216,12 @@ IdentityRef Directory::by_fingerprint(std::string_view fingerprint) const {
       Identity{*claims.tenant, claims.user, credential_of({.fingerprint = fingerprint})});
 }
 
-std::optional<std::uint64_t> Directory::valid_until_ms(const Identity& identity) const {
+std::optional<std::uint64_t> Directory::valid_until_ms(const Identity& identity,
+                                                       WallTime wall) const {
   const std::optional<StoredUser> user = stored_user(identity.tenant, identity.user);
   if (!user || user->old_until_ms == 0 || credential_of(user->old) != identity.credential)
     return std::nullopt;
-  return user->old_until_ms;
+  return user->old_end_ms(wall);
 }
 
 bool Directory::has_tenant(std::string_view tenant) const {
@@ -408,7 +409,8 @@ bool Directory::is_stale(const Identity& identity, bool loopback) const {
   if (account != nullptr) return account->identity->credential != identity.credential;
   const std::optional<StoredUser> user = stored_user(identity.tenant, identity.user);
   return !user ||
-         (credential_of(user->credential()) != identity.credential && !valid_until_ms(identity));
+         (credential_of(user->credential()) != identity.credential &&
+          !valid_until_ms(identity, {}));
 }
 
 bool Directory::restricts() const {

@@ -103,8 +103,8 @@ class Directory {
   std::optional<StoredUser> stored_user(std::string_view tenant, std::string_view user) const;
   /// The identity of the stored user that has this StoredUser::fingerprint; null if there is none.
   IdentityRef by_fingerprint(std::string_view fingerprint) const;
-  /// If the identity has logged in by its user's old credential: StoredUser::old_until_ms.
-  std::optional<std::uint64_t> valid_until_ms(const Identity& identity) const;
+  /// If the identity has logged in by its user's old credential: StoredUser::old_end_ms().
+  std::optional<std::uint64_t> valid_until_ms(const Identity& identity, WallTime wall) const;
   /// True if an operator has deleted the user or its tenant, and has not added it again (P11).
   bool is_deleted(std::string_view tenant, std::string_view user) const;
   /// True if an operator has disabled or deleted the user or its tenant.

@@ -4,12 +4,14 @@
 // Pure. Key: tenant, `/`, user.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "config/base/wall_time.h"
 #include "mqtt/records/command.h"
 
 namespace skald::auth {
@@ -47,12 +49,19 @@ struct StoredUser {
   /// Valid beside the present credential until that is used, or until this node time.
   Credential old{};
   std::uint64_t old_until_ms = 0;
+  /// The same end in wall time, since node time may leave out an outage. 0: unknown.
+  std::uint64_t old_until_wall_ms = 0;
   bool keeps_old_until_end = false;  ///< a use of the present credential does not end the old one
 
   Credential credential() const { return {hash, digest, fingerprint}; }
+  /// The node time at which the old credential ends: by whichever clock gets there first.
+  std::uint64_t old_end_ms(WallTime wall) const {
+    if (old_until_wall_ms == 0) return old_until_ms;
+    return std::min(old_until_ms, WallTime{-wall.ahead_ms}.of(old_until_wall_ms));
+  }
   void end_old() {
     old = {};
-    old_until_ms = 0;
+    old_until_ms = old_until_wall_ms = 0;
     keeps_old_until_end = false;
   }
 
@@ -68,7 +77,7 @@ struct StoredUser {
   void fields(auto& f) {
     f(disabled, hash, digest, roles, client_id);
     if (f.since(3)) f(deleted_ms, fingerprint, old, old_until_ms);
-    if (f.since(4)) f(keeps_old_until_end);
+    if (f.since(4)) f(keeps_old_until_end, old_until_wall_ms);
   }
 };
 

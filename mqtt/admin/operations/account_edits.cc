@@ -46,6 +46,7 @@ struct Edits {
   const RandomBits& random;
   std::uint64_t now_ms;
   WallTime wall;
+  bool doubts_clock;
   bool has_public_metrics;
   bool admits_unlisted;
   std::string without_roles;  ///< what holds for a user without roles, in words
@@ -72,6 +73,7 @@ struct Edits {
     edit.keep_old_s = seconds_in(keep.keep_old).value_or(0);
     edit.until_end = keep.until_end;
     edit.now_ms = now_ms;
+    if (!doubts_clock) edit.wall = wall;
     return editor.set_user(edit, exists);
   }
 
@@ -182,6 +184,10 @@ struct Edits {
                 words_for(q) + "; its data is being purged");
   }
   Answer operator()(const AddToken& q) {
+    if (doubts_clock && !q.expires.empty()) {
+      return Refused{"the token would end by this machine's clock, which may be wrong: it shows " +
+                     time_text(wall.of(now_ms)) + " UTC; see `problems`"};
+    }
     const std::string secret = "skald_" + hex_text(random_bytes(kTokenSecretBytes, random));
     const Status set = editor.add_token(q.name, q.role, hex_text(auth::digest_of(secret)), q.tenant,
                                         q.topics, q.expires, wall.of(now_ms));
@@ -223,6 +229,7 @@ Answer edit_accounts(const Question& command, const Accounts& accounts, records:
              accounts.random,
              accounts.now_ms,
              accounts.wall,
+             accounts.doubts_clock,
              accounts.files.admin.public_metrics,
              accounts.users.admits_unlisted(),
              accounts.users.has_access_list() ? "it follows the ACL file"

@@ -74,6 +74,7 @@ Answer list_users(AccountPage question, const Accounts& accounts) {
   page.add_stored(accounts, records::Kind::user, [&](std::string name, std::string_view value) {
     const auth::StoredUser user = auth::StoredUser::decode(value);
     if (user.is_deleted()) return UserInfo{std::move(name), "deleted", "none", true};
+    const std::uint64_t old_end_ms = user.old_end_ms(accounts.wall);
     return UserInfo{std::move(name),
                     "stored",
                     user.credential().kind(),
@@ -82,7 +83,7 @@ Answer list_users(AccountPage question, const Accounts& accounts) {
                     std::string(user.client_id),
                     {},
                     std::string(auth::certificate_in(user.fingerprint)),
-                    user.old_until_ms > accounts.now_ms ? accounts.wall.of(user.old_until_ms) : 0};
+                    old_end_ms > accounts.now_ms ? accounts.wall.of(old_end_ms) : 0};
   });
   Users found = page.take<Users>();
   for (UserInfo& one : found.users) {

@@ -27,18 +27,18 @@ Object user_in(std::string_view record, const Accounts& accounts) {
   set_unless_empty(values, "certificate", auth::certificate_in(user.fingerprint));
   if (const auto shown = auth::certificate_in(user.fingerprint); !user.fingerprint.ends_with(shown))
     values["only_own_listeners"] = "true";
-  if (user.old_until_ms > accounts.now_ms) {
-    values["old_login_until"] = utc_text(accounts.wall.of(user.old_until_ms));
+  if (const std::uint64_t end_ms = user.old_end_ms(accounts.wall); end_ms > accounts.now_ms) {
+    values["old_login_until"] = utc_text(accounts.wall.of(end_ms));
     if (user.keeps_old_until_end) values["until_end"] = "true";
   }
   return values;
 }
 
 /// True for a --keep-old that displaces a login which --until-end has promised to keep.
-bool cuts_old_login_short(std::string_view before, std::string_view after, std::uint64_t now_ms) {
+bool cuts_old_login_short(std::string_view before, std::string_view after, const Accounts& now) {
   const auto old = auth::StoredUser::decode(before), next = auth::StoredUser::decode(after);
-  return old.keeps_old_until_end && old.old_until_ms > now_ms && next.old_until_ms > now_ms &&
-         next.old.text() != old.old.text();
+  return old.keeps_old_until_end && old.old_end_ms(now.wall) > now.now_ms &&
+         next.old_until_ms > now.now_ms && next.old.text() != old.old.text();
 }
 
 Object role_in(std::string_view record) {
@@ -120,7 +120,7 @@ Differences plan_of(const records::Changes& changes, const Accounts& accounts) {
     if (effect.kind == "user" && before && after && secret_in(old) != secret_in(change.value)) {
       effect.keys.emplace_back("credential = a new one");
       differs = true;
-      if (cuts_old_login_short(old, change.value, accounts.now_ms)) {
+      if (cuts_old_login_short(old, change.value, accounts)) {
         effect.loss = "ends its older login at once, and closes the clients that still use that";
         plan.needs_yes = true;
       }

@@ -29,6 +29,7 @@ struct Accounts {
   std::uint32_t level = kOldestLevel;  ///< the cluster's level
   std::string tenant{};  ///< the only tenant that the requester may see and change; empty: all
   RandomBits random{};   ///< for new secrets
+  bool doubts_clock = false;  ///< the wall clock may be wrong, so no end is stored by it
 };
 
 /// Answers a read-only question. Returns nullopt for a command; see edit_accounts().

@@ -97,7 +97,8 @@ bool Connection::close_if_barred() {
   }
   if (!who || who->credential == auth::kByToken || who->credential == auth::kByService)
     return false;
-  const std::uint64_t until_ms = users.valid_until_ms(*who).value_or(kNever);
+  const std::uint64_t until_ms =
+      users.valid_until_ms(*who, loop().node.shared.wall_time()).value_or(kNever);
   if (std::exchange(expires_ms_, until_ms) != until_ms && phase_ == Phase::open &&
       session_.state() == Session::State::connected)
     connections().wheel().add(*this, now_ms);
