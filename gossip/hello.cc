@@ -17,15 +17,18 @@ std::uint64_t apart(const Hello& ours, const Hello& theirs) {
 
 Verdict refuse(std::string reason) { return {Verdict::Kind::refuse, std::move(reason)}; }
 
-}  // namespace
-
-Verdict judge_hello(const Hello& ours, const Hello& theirs) {
+/// Judges all but the counters.
+Verdict judge_node(const Hello& ours, const Hello& theirs, const Acquaintance& known) {
   if (!theirs.node) return refuse("it does not say which node it is");
   if (ours.node == theirs.node) {
     if (ours.process == theirs.process) return {Verdict::Kind::itself, {}};
     return refuse(
         "it has the same identity as this node, so one of the two runs on a copy of the other's "
         "data directory; remove the copy and start that node with an empty one");
+  }
+  if (known.is_removed) {
+    return refuse(
+        "an operator has removed it from this cluster; to use it again, empty its data directory");
   }
   if (ours.env != theirs.env) {
     return refuse("its [cluster] env is \"" + theirs.env + "\", that of this node \"" + ours.env +
@@ -47,13 +50,37 @@ Verdict judge_hello(const Hello& ours, const Hello& theirs) {
                   "nodes; to keep both, remove each from the seeds of the other. After a restore, "
                   "empty those of all older nodes, edge nodes too");
   }
-  if (is_outdated(theirs, ours)) {
-    return refuse(
+  return known.forgery.empty() ? Verdict{} : refuse(known.forgery);
+}
+
+}  // namespace
+
+Verdict judge_hello(const Hello& ours, const Hello& theirs, const Acquaintance& known) {
+  Verdict verdict = judge_node(ours, theirs, known);
+  const bool outdates_us = is_outdated(ours, theirs);
+  if (verdict.kind != Verdict::Kind::accept) {
+    verdict.outdates_us = outdates_us && !SKALD_GUARD(Guard::kRefusedIsNoWitness);
+    return verdict;
+  }
+  const bool is_mutual = is_outdated(theirs, ours) && SKALD_GUARD(Guard::kMutualIsNoWitness);
+  if (outdates_us && (is_mutual || (known.has_twin && SKALD_GUARD(Guard::kTwinIsNoWitness)))) {
+    verdict = refuse(
+        "it and this node come from two copies of one cluster, which have run apart; stop the "
+        "clone, and empty its data directory");
+    verdict.clones = describe(ours) + " and " + describe(theirs) + " refuse each other";
+  } else if (outdates_us) {
+    verdict = refuse("it has seen this node with a newer data directory");
+    verdict.outdates_us = true;
+  } else if (known.has_twin) {
+    verdict = refuse(
+        "a node with the same identity is connected already, so one of the two runs on a copy of "
+        "the other's data directory; remove the copy and start that node with an empty one");
+  } else if (is_outdated(theirs, ours)) {
+    verdict = refuse(
         "its data directory is an outdated copy; start it with its newest one, or with an empty "
         "one");
   }
-  if (is_outdated(ours, theirs)) return refuse("it has seen this node with a newer data directory");
-  return {};
+  return verdict;
 }
 
 bool is_outdated(const Hello& node, const Hello& witness) {

@@ -55,11 +55,25 @@ struct Verdict {
   };
   Kind kind = Kind::accept;
   std::string reason;  ///< if refused: the reason, worded for our log
+  /// The other node is a witness that our data directory is outdated. It is none if it is refused
+  /// for another reason, or if we have seen it with a newer directory, too (P17).
+  bool outdates_us = false;
+  /// If not empty, the two nodes come from copies of one cluster that have run apart. It names both.
+  std::string clones{};
 };
 
-/// Decides whether two nodes may talk to each other. Both nodes reach the same verdict; only its
-/// wording differs.
-Verdict judge_hello(const Hello& ours, const Hello& theirs);
+/// What a node knows of the other one, besides its hello.
+struct Acquaintance {
+  std::string forgery{};    ///< the result of judge_common_name()
+  bool is_removed = false;  ///< by an operator
+  /// Another process with its id is connected, and answers. If that node had simply restarted, its
+  /// old connection would be broken.
+  bool has_twin = false;
+};
+
+/// Decides whether two nodes may talk to each other. Without `known`, both nodes reach the same
+/// verdict; only its wording differs.
+Verdict judge_hello(const Hello& ours, const Hello& theirs, const Acquaintance& known = {});
 
 /// True if `node` runs on an outdated data directory, because `witness` has already seen a newer
 /// state of it.

@@ -48,6 +48,7 @@ class ClusterActor final : public Pinned, private cluster::Environment {
   bool is_relayed(NodeId node) const override { return node_.network->is_relayed(node); }
   std::uint64_t clients() const override { return node_.open_connections(); }
   std::string refusal() const override { return node_.network->refusal(); }
+  std::string take_clones() const override { return node_.counters.take_clones(); }
   bool is_own(const std::string& endpoint) const override {
     return node_.network->is_own(endpoint);
   }

@@ -36,10 +36,21 @@ class SharedCounters {
     return proof_;
   }
 
+  /// Passes the latest gossip::Verdict::clones on, once.
+  void set_clones(std::string text) {
+    const std::lock_guard lock(mutex_);
+    clones_ = std::move(text);
+  }
+  std::string take_clones() {
+    const std::lock_guard lock(mutex_);
+    return std::exchange(clones_, {});
+  }
+
  private:
   mutable std::mutex mutex_;
   gossip::Counters counters_;
   std::string proof_;
+  std::string clones_;
 };
 
 }  // namespace skald::actors

@@ -164,33 +164,22 @@ kj::Promise<Stream> ConnectionManager::secure(Stream stream) {
 Peer* ConnectionManager::meet(const gossip::Hello& theirs, const Connection& connection,
                               CallResult& result) {
   result.node = theirs.node;
-  gossip::Verdict verdict = judge_hello(hello_, theirs);
-  const std::string forged =
-      tls_ == nullptr
-          ? std::string()
-          : gossip::judge_common_name(
-                net::common_name_of(SSL_get0_peer_certificate(connection.tls())), theirs);
-  const bool is_genuine = forged.empty();
-  if (is_genuine && theirs.env == hello_.env && gossip::is_outdated(hello_, theirs)) {
+  const auto known = peers_.find(theirs.node);
+  const gossip::Verdict verdict = judge_hello(
+      hello_, theirs,
+      {.forgery = tls_ == nullptr
+                      ? std::string()
+                      : gossip::judge_common_name(
+                            net::common_name_of(SSL_get0_peer_certificate(connection.tls())), theirs),
+       .is_removed = removed_.contains(theirs.node),
+       .has_twin = known != peers_.end() && known->second.peer->hello().process != theirs.process &&
+                   known->second.peer->is_alive()});
+  if (verdict.outdates_us)
     counters_.set_outdated(describe(theirs) + " has seen this node with a newer one");
-  }
-  if (verdict.kind == gossip::Verdict::Kind::accept && !is_genuine) verdict.reason = forged;
-  if (removed_.contains(theirs.node)) {
-    verdict.reason =
-        "an operator has removed it from this cluster; to use it again, empty its data directory";
-  }
+  if (!verdict.clones.empty()) counters_.set_clones(verdict.clones);
   if (verdict.kind == gossip::Verdict::Kind::itself) {
     result.outcome = Outcome::itself;
     return nullptr;
-  }
-  // Refuse a second process that uses the id of a connected node. If that node had simply
-  // restarted, its old connection would already be broken.
-  const auto known = peers_.find(theirs.node);
-  if (known != peers_.end() && known->second.peer->hello().process != theirs.process &&
-      known->second.peer->is_alive()) {
-    verdict.reason =
-        "a node with the same identity is connected already, so one of the two runs on a copy of "
-        "the other's data directory; remove the copy and start that node with an empty one";
   }
   Peer* const peer = verdict.reason.empty() ? peer_of(theirs) : nullptr;
   if (peer != nullptr) {

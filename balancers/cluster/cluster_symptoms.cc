@@ -70,6 +70,8 @@ void ClusterSymptoms::add_nodes() {
     symptoms_.add(has_stopped ? Kind::node_stopped : Kind::node_silent, {}, name_of(node),
                   "no answer from " + states_.peers.find(node).endpoint);
   }
+  if (const std::string both = states_.environment.take_clones(); !both.empty())
+    symptoms_.add(Kind::clone_refused, {}, own_name_, both);
   if (states_.landscapes.has_slow_disk(states_.self) &&
       !states_.landscapes.cannot_write(states_.self))
     symptoms_.add(Kind::disk_slow, {}, own_name_,

@@ -46,6 +46,8 @@ class Environment {
   /// The reason that another node last gave for refusing our connection. Empty if no node has
   /// refused us, or if one has accepted us since.
   virtual std::string refusal() const = 0;
+  /// The latest gossip::Verdict::clones since the last call; empty if there was none.
+  virtual std::string take_clones() const { return {}; }
   /// True if dialling this endpoint has reached this node itself.
   virtual bool is_own(const std::string& /*endpoint*/) const { return false; }
   /// True if a peer has refused this node because an operator has removed this node.

@@ -82,6 +82,12 @@ constexpr KindInfo kKinds[] = {
    "Publishers wait longer for their acks.",
    "The metric `skald_log_sync_seconds` has the times of the syncs.",
    "Move other programs off that disk, or use a faster one."},
+  {Kind::clone_refused, "clone_refused", Severity::warning, events(1),
+   "a node",
+   "The node has met one from a copy of its cluster; they refuse each other, and both go on.",
+   "The detail has both addresses; the clone's is the one that `skald ctl nodes` does not list.",
+   "Stop the clone before you restart a node, and empty its data directory; "
+   "docs/guides/recovery.md tells how to rehearse."},
   {Kind::link_broken, "link_broken", Severity::warning, lasting(10),
    "two nodes",
    "The two nodes reach each other only through a third one, which must not fail.",

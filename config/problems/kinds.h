@@ -26,6 +26,7 @@ enum class Kind : std::uint8_t {
   disk_full,
   disk_slow,
   // the cluster
+  clone_refused,
   link_broken,
   link_crowded,
   node_far,

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "kv/timing.h"
+#include "mqtt/stores/record_writer.h"
 #include "tests/sim/nodes/node_admin.h"
 #include "tests/sim/nodes/node_monitor.h"
 #include "tests/sim/nodes/store_shell.h"
@@ -220,16 +221,22 @@ gossip::Hello MqttNode::Control::hello() const {
   gossip::Hello hello;
   hello.cluster = directory_.cluster.value;
   hello.node = node_.id_;
+  hello.name = node_.address;
   hello.process = node_.process_;
   hello.counters = counters_;
   return hello;
 }
 
 MqttLinks::End::Answer MqttNode::Control::meet(const gossip::Hello& theirs) {
-  const gossip::Hello ours = hello();
-  if (gossip::is_outdated(ours, theirs)) end_as_outdated();
-  if (gone_.contains(theirs.node)) return Answer::kRemoved;
-  if (judge_hello(ours, theirs).kind != gossip::Verdict::Kind::accept) return Answer::kRefused;
+  const bool is_removed = gone_.contains(theirs.node);
+  const bool has_twin = connected_.contains(theirs.node) && met_[theirs.node] != theirs.process;
+  const gossip::Verdict verdict =
+      judge_hello(hello(), theirs, {.is_removed = is_removed, .has_twin = has_twin});
+  if (verdict.outdates_us) end_as_outdated();
+  if (!verdict.clones.empty()) clones_ = verdict.clones;
+  if (is_removed) return Answer::kRemoved;
+  if (verdict.kind != gossip::Verdict::Kind::accept) return Answer::kRefused;
+  met_[theirs.node] = theirs.process;
   counters_.learn(theirs.node, theirs.process, theirs.counters);
   return Answer::kAccepted;
 }

@@ -7,9 +7,11 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "balancers/cluster/cluster.h"
 #include "balancers/pace.h"
@@ -63,6 +65,7 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
   std::uint64_t silent_us(NodeId node) const override;
   std::uint64_t clients() const override { return node_.sockets_.size(); }
   std::string refusal() const override { return {}; }
+  std::string take_clones() const override { return std::exchange(clones_, {}); }
   bool is_refused_as_removed() const override { return is_refused_as_removed_; }
   cluster::Settings settings() const override {
     return node_.records_->all(records::Kind::setting);
@@ -97,6 +100,8 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
   gossip::Counters counters_;  // working copy of stored_, exchanged with peers in hellos
   std::vector<std::function<void(cluster::Cluster&)>> arrived_;  // frames that wait for collect()
   std::set<NodeId> connected_;
+  std::map<NodeId, std::uint64_t> met_;  // the process that was last accepted
+  mutable std::string clones_;
   std::set<NodeId> gone_;
   tenant::UsageExchange usage_exchange_;
   bool is_refused_as_removed_ = false;
