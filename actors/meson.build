@@ -42,6 +42,7 @@ shell_units = {
   'node': [cold_unit, files(
     'broker/authenticator.cc', 'broker/token_checker.cc', 'node/certificates_in_force.cc',
     'node/clock_watch.cc', 'node/config_warnings.cc', 'node/node.cc', 'node/rules_in_force.cc',
+    'node/start_wait.cc',
     'process/capacity.cc', 'process/new_file.cc', 'process/service_manager.cc',
     'process/shell_command.cc', 'process/signals.cc', 'process/watched_files.cc',
     'state/core_actors.cc', 'store/ballasted_disk.cc', 'store/disk_watch.cc',

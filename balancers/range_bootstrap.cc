@@ -95,17 +95,10 @@ BootstrapPlan found_with_seeds(const BootstrapView& view) {
 
 /// Without a seed list the nodes cannot agree on a founder, because a domain name does not tell how
 /// many nodes there are. So wait for an existing cluster.
-BootstrapPlan without_seeds(const BootstrapView& view) {
-  const std::string help =
-      "for a new cluster, set cluster.bootstrap = true on one node, or name "
-      "the first nodes in cluster.seed_endpoints";
-  if (view.has_domain && view.now_us - view.started_us >= timing::kFindFounderUs) {
-    return {Action::kGiveUp,
-            {},
-            "no node at cluster.domain_name has a cluster or founds one; " + help,
-            {}};
-  }
-  return wait("waiting for contact with a node of the cluster; " + help);
+BootstrapPlan without_seeds() {
+  return wait(
+      "waiting for contact with a node of the cluster; for a new cluster, set cluster.bootstrap = "
+      "true on one node, or name the first nodes in cluster.seed_endpoints");
 }
 
 /// Waits for an old cluster, because a node of the previous release also tells a low level for a
@@ -147,7 +140,7 @@ BootstrapPlan range_bootstrap(const BootstrapView& view) {
     return plan;
   }
   if (self.bootstrap) return found_later(view);
-  if (self.seeds.empty()) return without_seeds(view);
+  if (self.seeds.empty()) return without_seeds();
   const bool only_self = self.seeds.size() == 1 && self.seeds.front() == self.endpoint;
   return only_self ? found_later(view) : found_with_seeds(view);
 }

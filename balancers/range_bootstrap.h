@@ -27,8 +27,7 @@ struct BootstrapView {
   };
 
   Introduction self;
-  bool clustered = true;    ///< there is a [cluster] section
-  bool has_domain = false;  ///< cluster.domain_name is set
+  bool clustered = true;  ///< there is a [cluster] section
   std::uint64_t started_us = 0;
   std::uint64_t now_us = 0;
   std::vector<Peer> peers;  ///< the latest introduction of each peer
@@ -36,11 +35,10 @@ struct BootstrapView {
 
 struct BootstrapPlan {
   enum class Action : std::uint8_t {
-    kWait,    ///< `waits_for` gives the reason
-    kFound,   ///< found a new cluster, or keep this node's own
-    kJoin,    ///< join `cluster`
-    kStay,    ///< the node's cluster is already settled
-    kGiveUp,  ///< waiting cannot help; `waits_for` names the settings to fix
+    kWait,   ///< `waits_for` gives the reason
+    kFound,  ///< found a new cluster, or keep this node's own
+    kJoin,   ///< join `cluster`
+    kStay,   ///< the node's cluster is already settled
   };
 
   Action action = Action::kWait;

@@ -263,9 +263,10 @@ inline constexpr std::uint64_t kFoundingAnswerUs = 5'000'000;
 /// A node that may found a cluster by itself first waits this long for an existing cluster to
 /// connect to it.
 inline constexpr std::uint64_t kWaitForCallUs = 10'000'000;
-/// A new node that looks up its peers by domain name gives up if, after this long, it has found
-/// none that belongs to a cluster.
-inline constexpr std::uint64_t kFindFounderUs = 2 * kWaitForCallUs;
+/// A start that lacks a name, an address or a disk tries again after this long. While it waits for
+/// the same thing, it reminds the log at the longer interval. Neither is scaled.
+inline constexpr std::uint64_t kStartAgainUs = 1'000'000;
+inline constexpr std::uint64_t kRemindOfStartUs = 120'000'000;
 /// A node reports "not ready" once it has had no lease for this long, or once most inbox ranges
 /// have had no leader for this long.
 inline constexpr std::uint64_t kUnreadyUs = 3'000'000;

@@ -45,7 +45,10 @@ Result<std::vector<ListeningSocket>> Listeners::open() {
   for (const auto& listener : all_) {
     if (listener == admin_) continue;
     auto opened = open_listener(listener);
-    if (!opened) return opened.error();
+    if (!opened) {
+      for (const ListeningSocket& socket : std::exchange(sockets_, {})) close_listening(socket);
+      return in_section("[[listener]]", opened.error());
+    }
     sockets_.insert(sockets_.end(), opened->begin(), opened->end());
   }
   return sockets_;
@@ -54,7 +57,7 @@ Result<std::vector<ListeningSocket>> Listeners::open() {
 Result<std::optional<ListeningSocket>> Listeners::open_admin() {
   if (!admin_) return admin_socket_;
   auto opened = open_listener(admin_);
-  if (!opened) return opened.error();
+  if (!opened) return in_section("[admin]", opened.error());
   admin_socket_ = std::move(opened->front());
   return admin_socket_;
 }

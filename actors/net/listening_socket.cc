@@ -162,6 +162,11 @@ Result<std::vector<ListeningSocket>> open_listener(const std::shared_ptr<Listene
   return open;
 }
 
+bool lacks_address(const Error& error) {
+  return error.message.find(std::strerror(EADDRNOTAVAIL)) != std::string::npos ||
+         error.message.find("DNS lookup failed") != std::string::npos;  // in Cap'n Proto's words
+}
+
 void close_listening(const ListeningSocket& socket) {
   if (config::is_socket_path(socket.address)) unlink(socket.address.c_str());
   close(socket.fd);

@@ -27,6 +27,9 @@ Result<ListeningSocket> listen_on(const std::string& address, std::uint16_t port
 /// Opens the sockets of a `[[listener]]`. config::kLocalhost gets one for IPv4 and, if available,
 /// one for IPv6.
 Result<std::vector<ListeningSocket>> open_listener(const std::shared_ptr<Listener>& listener);
+/// True if listening has failed because the machine does not have that address, or a name has none.
+/// DHCP or DNS may still bring it.
+bool lacks_address(const Error& error);
 /// Closes the socket, and removes the file of a unix socket.
 void close_listening(const ListeningSocket& socket);
 

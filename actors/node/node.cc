@@ -10,7 +10,6 @@
 #include <cstdio>
 #include <functional>
 #include <memory>
-#include <thread>
 #include <vector>
 
 #include "actors/admin/spawn.h"
@@ -29,6 +28,7 @@
 #include "actors/node/clock_watch.h"
 #include "actors/node/config_warnings.h"
 #include "actors/node/rules_in_force.h"
+#include "actors/node/start_wait.h"
 #include "actors/process/allocator.h"
 #include "actors/process/background.h"
 #include "actors/process/capacity.h"
@@ -86,9 +86,9 @@ class Node {
       : occasion_(std::move(occasion)),
         capacity_(capacity_for(config.options)),
         watched_(watched),
-        manager_(manager),
         system_(configure(config_, capacity_.workers)),
-        core_(system_, mail()) {
+        core_(system_, mail()),
+        wait_(state_.waits_for, manager, [this] { lifecycle_ ? watch() : void(); }) {
     state_.options = config.options;
     watched_.watch(config.options, config.options);
     state_.reloads.set({digests_of(config), {}, {}});
@@ -112,12 +112,8 @@ class Node {
     log_warnings(state_.users->warnings());
     log_who_is_let_in(*state_.users, state_.options);
     if (Status made = certificates_.begin(); !made) return made;
-    auto sockets = state_.listeners.open();
-    if (!sockets) return sockets.error();
-    sockets_ = std::move(*sockets);
-    auto admin = state_.listeners.open_admin();
-    if (!admin) return admin.error();
-    admin_socket_ = std::move(*admin);
+    if (Status opened = open_client_ports(); !opened) return opened;
+    if (Status opened = open_admin_port(); !opened) return opened;
     if (Status opened = open_directory(); !opened) return opened;
     if (state_.options.cluster.port == 0) {
       lifecycle_.emplace(node::Start{});
@@ -132,9 +128,7 @@ class Node {
   Status begin_anew() {
     if (!stop_clients(&node::Lifecycle::begin_anew))
       return Error{"did not close its clients in time"};
-    auto admin = state_.listeners.open_admin();
-    if (!admin) return admin.error();
-    admin_socket_ = std::move(*admin);
+    if (Status opened = open_admin_port(); !opened) return opened;
     lifecycle_->clients_gone();
     watch();
     start_monitor();
@@ -284,11 +278,7 @@ class Node {
     for (;; core_.take_mail(std::chrono::milliseconds(node::kStartPollMs))) {
       if (Status done = go_on(); !done || state_.state().has_loops()) return done;
       if (!monitor_ && !state_.waits_for.get().empty()) start_monitor();  // for an operator
-      manager_.alive();
-      if (!told_to_end()) continue;
-      // No client is served yet, so no orderly stop is needed.
-      log_warning("asked to stop before this node began to serve; {}", state_.waits_for.get());
-      std::_Exit(ended(0));
+      wait_.go_on();
     }
   }
 
@@ -417,6 +407,20 @@ class Node {
   }
   static std::size_t index(StoreKind kind) { return static_cast<std::size_t>(kind); }
 
+  Status open_client_ports() {
+    auto sockets = wait_.retry([this] { return state_.listeners.open(); });
+    if (!sockets) return sockets.error();
+    sockets_ = std::move(*sockets);
+    return {};
+  }
+
+  Status open_admin_port() {
+    auto admin = wait_.retry([this] { return state_.listeners.open_admin(); });
+    if (!admin) return admin.error();
+    admin_socket_ = std::move(*admin);
+    return {};
+  }
+
   Status open_directory() {
     if (state_.options.node.data_dir.empty()) return {};
     files_.begin(state_.options.node.data_dir, state_.options.node.disk_reserve_bytes);
@@ -435,8 +439,13 @@ class Node {
     lifecycle_.emplace(node::Start{true, start->self.cluster, data_->in_use(),
                                    state_.options.cluster.time_scale,
                                    data_.inspection().lacks_log});
-    auto network = open_network(system_, state_.options, state_.epoch.node, state_.clock,
-                                state_.counters, certificates_.of_cluster());
+    const config::ClusterOptions& cluster = state_.options.cluster;
+    const auto open = [&] {
+      wait_.resolve(cluster.bind.empty() ? cluster.host : cluster.bind);
+      return open_network(system_, state_.options, state_.epoch.node, state_.clock, state_.counters,
+                          certificates_.of_cluster());
+    };
+    auto network = wait_.retry(open);
     if (!network) return network.error();
     network_ = std::move(*network);
     state_.network = network_.get();
@@ -494,23 +503,11 @@ class Node {
   /// The actors that run as soon as the control loop starts.
   std::vector<caf::actor> observers() const { return {monitor_, state_.admin}; }
 
-  /// If `error` means that the disk refuses writes, waits a second and returns true, so that the
-  /// caller retries. A cluster node must not exit in this case. The service manager would conclude
-  /// that the data is unusable, and would not restart the node.
-  bool wait_for_disk(const Error& error) {
-    if (!store::is_refusal_of_disk(error) || told_to_end()) return false;
-    if (state_.waits_for.set("waiting for a disk that accepts writes")) {
-      log_error("{}; trying again every second", error.message);
-    }
-    std::this_thread::sleep_for(std::chrono::seconds(1));
-    return true;
-  }
-
   Status open_stores() {
-    auto opened = actors::open_stores(state_, data_, background_);
-    while (!opened && state_.network != nullptr && wait_for_disk(opened.error())) {
-      opened = actors::open_stores(state_, data_, background_);
-    }
+    const auto open = [this] { return actors::open_stores(state_, data_, background_); };
+    auto opened = network_
+                      ? wait_.retry(open, store::is_refusal_of_disk, "a disk that accepts writes")
+                      : open();
     if (!opened) return opened.error();
     log_writer_ = std::move(opened->log);
     log_writer_->start();
@@ -547,9 +544,7 @@ class Node {
   Status open_listeners() {
     if (network_) {  // certificates may have been renewed while this node waited for its cluster
       if (Status renewed = certificates_.renew(rules_.file()); !renewed) return renewed;
-      auto sockets = state_.listeners.open();
-      if (!sockets) return sockets.error();
-      sockets_ = std::move(*sockets);
+      if (Status opened = open_client_ports(); !opened) return opened;
     }
     spawn_all(sockets_);
     watch();  // the wait for the lease begins now
@@ -560,7 +555,7 @@ class Node {
   void start_loops() {
     state_.answered_us = Clock::monotonic_us();
     if (!monitor_) start_monitor();
-    state_.waits_for.set({});
+    wait_.end();
     // New loops have the startup users and limits. Only now, with the lease, are the records
     // current.
     rules_.take_records();
@@ -623,7 +618,6 @@ class Node {
   const std::string occasion_;  // of this start, for the journal
   const Capacity capacity_;
   WatchedFiles& watched_;
-  ServiceManager& manager_;
   BallastedDisk files_;
   caf::actor_system_config config_;
   caf::actor_system system_;
@@ -649,6 +643,7 @@ class Node {
   ClockWatch clock_watch_{state_.clock};
   DiskWatch disk_watch_;
   CoreActors core_;
+  StartWait wait_;
   RulesInForce rules_{state_, core_};
   std::optional<Membership> membership_;
   std::unique_ptr<Network> network_;
@@ -663,6 +658,7 @@ Status serve(Node& node, const Reload& reload, ServiceManager& manager) {
     if (const char* why = node.why_begin_anew()) {
       log_warning("closing all clients to start a new liveness epoch: {}", why);
       if (Status again = node.begin_anew(); !again) return again;
+      if (!is_leaving) manager.ready();
     }
     const int signal =
         next_signal(std::chrono::milliseconds(until_beat_us(timing::kClusterTickMs) / 1000 + 1));

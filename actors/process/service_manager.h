@@ -25,6 +25,8 @@ class ServiceManager {
   ServiceManager& operator=(const ServiceManager&) = delete;
 
   void ready() { tell("READY=1\nSTATUS=serving"); }
+  /// Shows `reason` in `systemctl status`, until the next ready().
+  void waits(const std::string& reason) { tell("STATUS=" + reason); }
   void reloading();
   void stopping() { tell("STOPPING=1\nSTATUS=stopping"); }
   /// Reports that the node is alive, at most three times per watchdog interval.

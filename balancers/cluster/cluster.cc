@@ -59,7 +59,6 @@ void Cluster::tick() {
       if (environment_.is_own(seed)) self_.endpoint = seed;
     }
     ready_.bootstrap = {.self = self_,
-                        .has_domain = !options_.cluster.domain_name.empty(),
                         .started_us = started_us_,
                         .now_us = now_us,
                         .peers = {}};
@@ -182,8 +181,7 @@ void Cluster::decide(const balancers::BootstrapPlan& plan) {
   if (!self_.cluster && environment_.disk_health().is_damaged() &&
       (plan.action != Action::kJoin || std::ranges::none_of(peers_.members(), confirms)))
     return wait_for("this node is damaged, and waits for the nodes that it knows");
-  status_.gives_up = plan.action == Action::kGiveUp;
-  if (plan.action == Action::kWait || status_.gives_up) return wait_for(plan.waits_for);
+  if (plan.action == Action::kWait) return wait_for(plan.waits_for);
   status_.founds = plan.action == Action::kFound;
   if (status_.founds && !self_.cluster) self_.cluster = ClusterId{seed_ | 1};
   if (plan.action == Action::kJoin) self_.cluster = plan.cluster;

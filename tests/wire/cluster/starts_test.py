@@ -1,10 +1,10 @@
-"""Starts that are easily got wrong. Each forms one cluster, or ends and names the key to change."""
+"""Starts that are easily got wrong. Each forms one cluster, or names the key to change."""
 import os
 import sys
 
 from tests.wire.cluster.helpers import cluster_id
 from tests.wire.harness import OWN, folder, main, slow
-from tools.testbed import READY, Cluster, Node, check, ctl, equal
+from tools.testbed import Cluster, Node, check, ctl, equal
 
 
 def expect_one_cluster(cluster):
@@ -44,11 +44,11 @@ def test_seeds_are_names_and_host_is_an_address():
 @slow
 @OWN
 def test_a_domain_name_alone():
-    cluster = Cluster(1, start=False, tls=False)
-    cluster.configs[0].write(seeds=[])
-    node = cluster.start(0, env={"cluster.domain_name": "localhost"})
-    equal(node.ended(READY), 1, "exit code")
-    check(node.logged("cluster.bootstrap.*cluster.seed_endpoints"), "".join(node.log))
+    """The founder may still come, so the node waits."""
+    with Cluster(1, start=False, tls=False) as cluster:
+        cluster.configs[0].write(seeds=[])
+        node = cluster.start(0, env={"cluster.domain_name": "localhost"})
+        node.wait_for_log("waiting for contact.*cluster.bootstrap.*cluster.seed_endpoints")
 
 
 @slow
