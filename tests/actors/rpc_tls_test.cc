@@ -48,7 +48,7 @@ struct TlsWorld : RpcWorld {
   }
 
   std::string folder = std::filesystem::temp_directory_path() / "skald-rpc-tls-XXXXXX";
-  const Certificate authority = made(tools::make_authority(10));
+  const Certificate authority = made(tools::make_cluster_authority("Test"));
 };
 
 BOOST_AUTO_TEST_SUITE(rpc_tls)
@@ -69,7 +69,7 @@ BOOST_FIXTURE_TEST_CASE(nodes_of_one_authority_talk, TlsWorld) {
 
 BOOST_FIXTURE_TEST_CASE(others_stay_out, TlsWorld) {
   RpcNode guarded(system, 1, with(authority, "Test", "node1"));
-  const Certificate elsewhere = made(tools::make_authority(10));
+  const Certificate elsewhere = made(tools::make_cluster_authority("Test"));
   struct Case {
     const char* what;
     std::function<void(RpcOptions&)> change;
@@ -107,7 +107,8 @@ BOOST_FIXTURE_TEST_CASE(files_that_do_not_fit_are_told_at_start, TlsWorld) {
   };
   BOOST_TEST(refused(load(authority, {own.certificate, "no key"}, "Test/node1"), "key_file"));
   BOOST_TEST(refused(load(authority, own, "Prod/node1"), "expected \"Prod/node1\""));
-  BOOST_TEST(refused(load(made(tools::make_authority(10)), own, "Test/node1"), "authority_file"));
+  BOOST_TEST(refused(load(made(tools::make_cluster_authority("Test")), own, "Test/node1"),
+                     "authority_file"));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -14,7 +14,7 @@
 #include "actors/api/token_hash.h"
 #include "config/keys.h"
 #include "config/load.h"
-#include "tools/skald/cert.h"
+#include "tools/skald/authority_folder.h"
 #include "tools/skald/certificates.h"
 #include "tools/skald/token.h"
 
@@ -108,14 +108,14 @@ class FirstSetUp {
     }
     if (token_.empty()) return Error{"cannot get random bytes"};
     files_["admin.token"] = token_ + "\n";
-    const auto cluster = make_authority(days_), clients = make_authority(days_, kClientAuthority);
+    const auto cluster = make_cluster_authority(arguments_.env), clients = make_client_authority();
     Status done = add_authority("certificates/", "", cluster);
     if (done) done = add_authority("certificates/clients/", "clients-", clients);
     for (const Node& node : nodes_) {
       if (done) done = add_configuration(node);
       if (done)
         done = add(node.name + "/server",
-                   make_server_certificate(*clients, node.public_host(), days_));
+                   make_server_certificate(*clients, {node.public_host()}, days_));
       if (done)
         done = add(node.name + "/node",
                    make_node_certificate(*cluster, arguments_.env, node.name, days_));
@@ -241,7 +241,7 @@ class FirstSetUp {
   }
 
   const InitArguments& arguments_;
-  const int days_ = CertArguments().days;
+  const int days_ = kCertificateDays;
   const std::string token_ = new_token_secret();
   std::filesystem::path root_;
   std::vector<Node> nodes_;
