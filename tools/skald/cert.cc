@@ -1,6 +1,5 @@
 #include "tools/skald/cert.h"
 
-#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -8,186 +7,247 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
+#include <ctime>
 
 #include "config/file.h"
-#include "config/limits.h"
-#include "tools/skald/certificates.h"
+#include "tools/skald/authority_folder.h"
 
 namespace skald::tools {
 namespace {
 
-int complain(const std::string& problem) {
-  std::fprintf(stderr, "%s\n", problem.c_str());
-  return 1;
-}
-
-/// Writes the key before the certificate. If we are interrupted in between, a later run must not
-/// find a certificate whose key is missing.
-Status write_both(const std::string& path, const Certificate& certificate) {
-  const Status key = write_new(path + ".key", certificate.key, 0600);
-  return key ? write_new(path + ".pem", certificate.certificate, 0644) : key;
-}
-
 bool exists(const std::string& path) { return access(path.c_str(), F_OK) == 0; }
 
-Result<Certificate> read_authority(const std::string& directory) {
-  const std::string path = directory + "/authority";
-  const auto certificate = config::read_config_file(path + ".pem");
-  if (!certificate) return certificate.error();
-  const auto key = config::read_config_file(path + ".key");
-  if (!key) return key.error();
-  return Certificate{certificate->text, key->text};
-}
+class CertCommand {
+ public:
+  explicit CertCommand(const CertArguments& arguments) : arguments_(arguments) {}
 
-Result<Certificate> authority_of(const CertArguments& arguments) {
-  const std::string path = arguments.directory + "/authority";
-  if (exists(path + ".pem")) return read_authority(arguments.directory);
-  Result<Certificate> made = arguments.device ? make_authority(arguments.days, kClientAuthority)
-                                              : make_authority(arguments.days);
-  if (!made) return made;
-  const Status written = write_both(path, *made);
-  if (!written) return written.error();
-  std::printf("%s.pem  the authority: give it to each node\n", path.c_str());
-  std::printf("%s.key  its key: keep it secret, no node needs it\n", path.c_str());
-  return made;
-}
-
-std::string list_in(const std::string& directory) { return directory + "/revoked.pem"; }
-
-/// Adds the PEM certificate `revoked`, unless it is empty, to the revocation list at `path`. The
-/// file is replaced atomically.
-Status write_list(const std::string& path, const Certificate& authority,
-                  const std::string& revoked) {
-  std::string before;
-  if (exists(path)) {
-    const auto file = config::read_config_file(path);
-    if (!file) return file.error();
-    before = file->text;
+  Status run() {
+    const bool changes_all = arguments_.renew || !arguments_.hosts.empty();
+    if (arguments_.names.empty() && !changes_all && arguments_.revoke.empty() &&
+        arguments_.step.empty()) {
+      return Error{"name the nodes, listeners or devices, or use --renew, --revoke or --authority"};
+    }
+    if (Status opened = open_folder(); !opened) return opened;
+    if (!arguments_.revoke.empty()) return revoke();
+    if (!arguments_.step.empty()) return change_authority();
+    if (arguments_.names.empty()) return renew_all();
+    for (const std::string& name : arguments_.names) {
+      if (Status done = certify(name); !done) return done;
+    }
+    return {};
   }
-  const Result<std::string> list = make_revocation_list(authority, before, revoked);
-  if (!list) return list.error();
-  const std::string part = path + ".part";
-  if (Status written = write_new(part, *list, 0644); !written) return written;
-  if (std::rename(part.c_str(), path.c_str()) != 0)
-    return Error{path + ": " + std::strerror(errno)};
-  return {};
-}
 
-int revoke_certificate(const CertArguments& arguments) {
-  const Result<Certificate> authority = read_authority(arguments.directory);
-  if (!authority) return complain(authority.error().message);
-  const auto certificate = config::read_config_file(arguments.revoke);
-  if (!certificate) return complain(certificate.error().message);
-  if (certificate->text.empty()) return complain(arguments.revoke + ": the file is empty");
-  const std::string list = list_in(arguments.directory);
-  if (const Status written = write_list(list, *authority, certificate->text); !written) {
-    return complain(arguments.revoke + " is not revoked: " + written.error().message);
+  /// Also after a failure, the operator must know which files have changed.
+  void report(bool has_succeeded) const {
+    if (!folder_) return;
+    for (const std::string& path : folder_->written()) std::printf("wrote %s\n", path.c_str());
+    if (has_succeeded && !advice_.empty()) std::printf("\n%s\n", advice_.c_str());
+    for (const auto& [path, ends_s] : folder_->cut_short()) {
+      char date[16];
+      std::tm parts{};
+      const std::time_t time = ends_s;
+      std::strftime(date, sizeof date, "%F", gmtime_r(&time, &parts));
+      std::fprintf(stderr,
+                   "warning: %s ends early, on %s, with its authority. Change that in time, "
+                   "beginning with `%s --authority add`\n",
+                   path.c_str(), date, command().c_str());
+    }
   }
-  std::printf("%s  revokes %s: give it to each node as %s revoked_file, and reload them (SIGHUP)\n",
-              list.c_str(), arguments.revoke.c_str(),
-              arguments.device ? "[[listener]]" : "[cluster]");
-  return 0;
-}
 
-int certify_devices(const CertArguments& arguments, const Certificate& authority) {
-  for (const std::string& user : arguments.nodes) {
-    if (user.empty() || user.find_first_of("+#") != std::string::npos)
-      return complain(user + ": cannot be the name of a device");
-    std::string file = user;
-    std::ranges::replace(file, '/', '_');
-    const std::string path = arguments.directory + "/" + file;
-    if (exists(path + ".key") || exists(path + ".pem"))
-      return complain(path + ".pem or its key is there already, and is not overwritten");
-    const auto certificate = make_device_certificate(authority, user, arguments.days);
-    if (!certificate) return complain(certificate.error().message);
-    if (const Status written = write_both(path, *certificate); !written)
-      return complain(written.error().message);
-    std::printf("%s.pem, %s.key  for %s\n", path.c_str(), path.c_str(), user.c_str());
+ private:
+  using Of = AuthorityFolder::Of;
+
+  std::string command() const { return of_ == Of::clients ? "skald cert --device" : "skald cert"; }
+  int days() const { return arguments_.days > 0 ? arguments_.days : kCertificateDays; }
+
+  Status open_folder() {
+    const bool may_create = !arguments_.names.empty() && !arguments_.renew;
+    for (const std::string& path : {arguments_.directory, path_}) {
+      if (may_create && mkdir(path.c_str(), 0700) != 0 && errno != EEXIST)
+        return Error{path + ": " + std::strerror(errno)};
+    }
+    lock_.emplace(path_);  // otherwise one of two concurrent revocations would be lost
+    const bool is_new = may_create && !exists(path_ + "/authority.pem");
+    if (Status made = is_new ? create_authority() : Status(); !made) return made;
+    Result<AuthorityFolder> opened = AuthorityFolder::open(arguments_.directory, of_);
+    if (!opened) return opened.error();
+    folder_ = std::move(*opened);
+    if (exists(path_ + "/revoked.pem")) return {};
+    if (!is_new) {
+      std::fprintf(stderr,
+                   "warning: %s/revoked.pem was missing. If the nodes have a list of this "
+                   "authority, copy that here: a new one would undo all revocations\n",
+                   path_.c_str());
+    }
+    return folder_->publish();
   }
-  return 0;
-}
+
+  Status create_authority() {
+    const Result<Certificate> made =
+        of_ == Of::clients ? make_client_authority() : make_cluster_authority(arguments_.env);
+    if (!made) return made.error();
+    const std::string place = path_ + "/authority";
+    Status done = write_new(place + ".key", made->key, 0600);
+    if (done) done = write_new(place + ".pem", made->certificate, 0644);
+    if (!done) return done;
+    std::printf("wrote %s.key: keep it secret, no node needs it\nwrote %s.pem\n", place.c_str(),
+                place.c_str());
+    return {};
+  }
+
+  Status revoke() {
+    const auto certificate = config::read_config_file(arguments_.revoke);
+    if (!certificate) return certificate.error();
+    if (const Status done = folder_->revoke(certificate->text); !done)
+      return Error{arguments_.revoke + " is not revoked: " + done.error().message};
+    advice_ = arguments_.revoke + " is refused once each node has the new list as " +
+              (of_ == Of::clients ? "[[listener]]" : "[cluster]") + " revoked_file.";
+    return {};
+  }
+
+  Status change_authority() {
+    const bool of_clients = of_ == Of::clients;
+    if (arguments_.step == "add") {
+      advice_ =
+          "Both authorities are trusted; the old one still signs. Once every node has these "
+          "files, run `" +
+          command() + " --authority switch`.";
+      return folder_->add_authority();
+    }
+    if (arguments_.step == "switch") {
+      advice_ = std::string("The new authority signs. Once every node has its files") +
+                (of_clients ? ", and every device its new certificate and authority.pem" : "") +
+                ", run `" + command() + " --authority retire`.";
+      return folder_->switch_authority();
+    }
+    advice_ = "Once a node has these files, it refuses all certificates of the old authority.";
+    return folder_->retire_authority();
+  }
+
+  Status renew_all() {
+    std::vector<AuthorityFolder::Issued> all = folder_->valid_certificates();
+    std::erase_if(all, [&](const auto& one) { return !is_of_its_kind(one); });
+    if (all.empty()) return Error{path_ + ": there is no such certificate to renew"};
+    for (const auto& one : all) {
+      if (Status done = renew(one); !done) return done;
+    }
+    return {};
+  }
+
+  bool is_of_its_kind(const AuthorityFolder::Issued& one) const {
+    return one.facts.is_listener == arguments_.listener;
+  }
+
+  Status renew(const AuthorityFolder::Issued& one) {
+    if (folder_->is_revoked(one))
+      return Error{one.place + ".pem is revoked: without --renew, it gets a new key"};
+    if (!is_of_its_kind(one))
+      return Error{one.place + ".pem is of a " + (one.facts.is_listener ? "listener" : "device")};
+    advice_ = "Give each certificate to its holder, whose key stays the same.";
+    return folder_->renew(one, arguments_.days, arguments_.hosts);
+  }
+
+  Status certify(const std::string& name) {
+    if (name.empty() || name == "revoked" || name == "authority" ||
+        name.starts_with("authority.") ||
+        name.find_first_of(arguments_.device ? "+#" : "/") != name.npos) {
+      return Error{name + ": cannot be the name of a certificate"};
+    }
+    const std::string place = folder_->place_of(name, arguments_.device);
+    const Result<AuthorityFolder::Issued> before = folder_->read_issued(place);
+    const bool is_revoked = before && folder_->is_revoked(*before) && is_of_its_kind(*before);
+    if (arguments_.renew || (before && !is_revoked && !arguments_.hosts.empty()))
+      return before ? renew(*before) : before.error();
+    for (const char* ending : {".key", ".pem"}) {
+      if (!is_revoked && exists(place + ending))
+        return Error{place + ending + " is there already: use --renew, or revoke it for a new key"};
+    }
+    const Result<Certificate> made =
+        arguments_.device     ? make_device_certificate(folder_->signer(), name, days())
+        : arguments_.listener ? for_listener(name, is_revoked ? &before->facts : nullptr)
+                              : for_node(name, place);
+    return made ? folder_->put(place, *made) : made.error();
+  }
+
+  Result<Certificate> for_listener(const std::string& name, const CertificateFacts* revoked) const {
+    std::vector<std::string> hosts = revoked ? revoked->hosts : std::vector{name};
+    hosts.insert(hosts.end(), arguments_.hosts.begin(), arguments_.hosts.end());
+    return make_server_certificate(folder_->listeners_signer(), hosts, days());
+  }
+
+  Result<Certificate> for_node(const std::string& name, const std::string& place) {
+    if (env_.empty()) {
+      const Result<std::string> known = folder_->env();
+      if (!known) return known.error();
+      env_ = known->empty() ? "Test" : *known;
+    }
+    if (advice_.empty() && place.starts_with(path_ + "/")) {
+      advice_ = "On each node, with its own name:\n[node]\nname = \"" + name +
+                "\"\n[cluster]\nenv = \"" + env_ + "\"\ncertificate_file = \"" + name +
+                ".pem\"\nkey_file = \"" + name +
+                ".key\"\nauthority_file = \"authority.pem\"\nrevoked_file = \"revoked.pem\"";
+    }
+    return make_node_certificate(folder_->signer(), env_, name, days());
+  }
+
+  const CertArguments& arguments_;
+  const Of of_ = arguments_.device || arguments_.listener ? Of::clients : Of::nodes;
+  const std::string path_ = AuthorityFolder::path_of(arguments_.directory, of_);
+  std::string env_ = arguments_.env;
+  std::optional<FolderLock> lock_;
+  std::optional<AuthorityFolder> folder_;
+  std::string advice_;
+};
 
 }  // namespace
 
-Status write_new(const std::string& path, const std::string& text, mode_t mode) {
-  const int fd = open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
-  if (fd < 0) return Error{path + ": " + std::strerror(errno)};
-  const bool written = write(fd, text.data(), text.size()) == std::ssize(text) && fsync(fd) == 0;
-  const int error = errno;
-  close(fd);
-  if (written) return {};
-  unlink(path.c_str());
-  return Error{path + ": " + std::strerror(error)};
-}
-
 CLI::App* add_cert_command(CLI::App& app, CertArguments& arguments) {
-  CLI::App* cert =
-      app.add_subcommand("cert", "create or revoke TLS certificates for nodes and devices");
+  CLI::App* cert = app.add_subcommand(
+      "cert", "create, renew or revoke TLS certificates for nodes, listeners and devices");
   cert->add_option("--dir", arguments.directory,
                    "directory for the certificates and the authority's key")
       ->capture_default_str();
-  CLI::Option* env =
-      cert->add_option("--env", arguments.env, "[cluster] env of the nodes")->capture_default_str();
-  CLI::Option* days = cert->add_option("--days", arguments.days, "how long they are valid")
-                          ->check(CLI::Range(1, 36500))
-                          ->capture_default_str();
-  CLI::Option* nodes = cert->add_option("node", arguments.nodes, "[node] name of each node");
-  cert->add_flag("--device", arguments.device,
-                 "for devices, named USER or TENANT/USER; their authority is in DIR/clients")
-      ->excludes(env);
-  cert->add_option("--revoke", arguments.revoke, "add this certificate to revoked.pem")
-      ->type_name("FILE")
-      ->excludes(env, days, nodes);
+  CLI::Option* env = cert->add_option(
+      "--env", arguments.env, "[cluster] env of the nodes; default: as so far in DIR, or Test");
+  CLI::Option* days = cert->add_option("--days", arguments.days,
+                                       "how long they are valid; default: 3650, or as before")
+                          ->check(CLI::Range(1, 36500));
+  CLI::Option* names =
+      cert->add_option("name", arguments.names, "the name of each node, listener or device");
+  CLI::Option* device =
+      cert->add_flag("--device", arguments.device,
+                     "for devices, named USER or TENANT/USER; their authority is in DIR/clients")
+          ->excludes(env);
+  CLI::Option* listener =
+      cert->add_flag("--listener", arguments.listener,
+                     "for listeners, named by their host, or by a node's folder of `skald init`")
+          ->excludes(env, device);
+  CLI::Option* hosts =
+      cert->add_option("--name", arguments.hosts,
+                       "a further DNS name or address of the named listeners, or of all")
+          ->type_name("HOST")
+          ->allow_extra_args(false)
+          ->needs(listener);
+  CLI::Option* renew =
+      cert->add_flag("--renew", arguments.renew,
+                     "renew the named certificates, or all; their keys and names stay")
+          ->excludes(env);
+  CLI::Option* revoke = cert->add_option("--revoke", arguments.revoke,
+                                         "add this certificate and all its renewals to revoked.pem")
+                            ->type_name("FILE")
+                            ->excludes(env, days, names, hosts, renew);
+  cert->add_option("--authority", arguments.step, "change the authority, in these three steps")
+      ->check(CLI::IsMember({"add", "switch", "retire"}))
+      ->excludes(env, days, names, hosts, renew, revoke);
   return cert;
 }
 
-int run_cert(CertArguments arguments) {
-  const std::string top = arguments.directory;
-  if (arguments.device) arguments.directory += "/clients";
-  if (!arguments.revoke.empty()) return revoke_certificate(arguments);
-  if (arguments.nodes.empty())
-    return complain("skald cert: name the nodes or devices, or use --revoke FILE");
-  for (const std::string& path : {top, arguments.directory}) {
-    if (mkdir(path.c_str(), 0700) != 0 && errno != EEXIST)
-      return complain(path + ": " + std::strerror(errno));
-  }
-  const bool had_authority = exists(arguments.directory + "/authority.pem");
-  const Result<Certificate> authority = authority_of(arguments);
-  if (!authority) return complain(authority.error().message);
-  if (const std::string list = list_in(arguments.directory); !exists(list)) {
-    const Status written = write_list(list, *authority, {});
-    if (!written) return complain(written.error().message);
-    std::printf("%s  the revoked certificates, none so far: give it to each node\n", list.c_str());
-    if (had_authority) {
-      std::fprintf(stderr,
-                   "warning: %s was missing. If the nodes have a list of this authority, "
-                   "copy that here: the new one would let revoked nodes in again\n",
-                   list.c_str());
-    }
-  }
-  if (arguments.device) return certify_devices(arguments, *authority);
-  for (const std::string& node : arguments.nodes) {
-    if (node.empty() || node.find('/') != std::string::npos || node == "authority") {
-      return complain(node + ": cannot be the name of a node with a certificate");
-    }
-    const auto certificate = make_node_certificate(*authority, arguments.env, node, arguments.days);
-    if (!certificate) return complain(certificate.error().message);
-    const std::string path = arguments.directory + "/" + node;
-    if (exists(path + ".key")) {
-      return complain(path + ".key is there already: to renew it, move it and " + node +
-                      ".pem away");
-    }
-    const Status written = write_both(path, *certificate);
-    if (!written) return complain(written.error().message);
-    std::printf("%s.pem, %s.key  for %s\n", path.c_str(), path.c_str(), node.c_str());
-  }
-  const char* const first = arguments.nodes.front().c_str();
-  std::printf(
-      "\nOn each node, with its own name:\n[node]\nname = \"%s\"\n[cluster]\nenv = \"%s\"\n"
-      "certificate_file = \"%s.pem\"\nkey_file = \"%s.key\"\n"
-      "authority_file = \"authority.pem\"\nrevoked_file = \"revoked.pem\"\n",
-      first, arguments.env.c_str(), first, first);
-  return 0;
+int run_cert(const CertArguments& arguments) {
+  CertCommand command(arguments);
+  const Status done = command.run();
+  command.report(done.ok());
+  if (!done) std::fprintf(stderr, "skald cert: %s\n", done.error().message.c_str());
+  return done ? 0 : 1;
 }
 
 }  // namespace skald::tools

@@ -1,31 +1,28 @@
-// `skald cert` creates and revokes certificates for nodes and devices. It also creates the
-// certificate authority that signs them.
+// `skald cert` creates, renews and revokes the certificates of nodes, listeners and devices. It
+// also creates and changes the authorities that sign them (docs/guides/node-certificates.md).
 #pragma once
-
-#include <sys/types.h>
 
 #include <CLI/CLI.hpp>
 #include <string>
 #include <vector>
 
-#include "config/base/result.h"
-
 namespace skald::tools {
 
 struct CertArguments {
   std::string directory = "certificates";
-  std::string env = "Test";
-  int days = 3650;
-  std::vector<std::string> nodes;
-  std::string revoke;   ///< file of the certificate to revoke; if set, `nodes` is empty
-  bool device = false;  ///< `nodes` and `revoke` are of devices
+  std::string env;                 ///< empty: that of the folder, or else "Test"
+  int days = 0;                    ///< 0: the default, or as before in a renewal
+  std::vector<std::string> names;  ///< of nodes, unless `device` or `listener` is set
+  std::vector<std::string> hosts;  ///< further DNS names and addresses of listeners
+  std::string revoke;              ///< file of the certificate to revoke
+  std::string step;                ///< of a change of the authority: add, switch or retire
+  bool renew = false;
+  bool device = false;
+  bool listener = false;
 };
 
 CLI::App* add_cert_command(CLI::App& app, CertArguments& arguments);
 /// Runs `skald cert`, and returns the exit code.
-int run_cert(CertArguments arguments);
-
-/// Writes a new file. Never overwrites an existing file, which may be the only copy of a CA's key.
-Status write_new(const std::string& path, const std::string& text, mode_t mode);
+int run_cert(const CertArguments& arguments);
 
 }  // namespace skald::tools

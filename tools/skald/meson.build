@@ -1,9 +1,9 @@
 # All users of CLI11 are in this unit, so that it is compiled once.
 commands_sources = bench_cli + files(
-  'backup.cc', 'cert.cc', 'certificate_chain.cc', 'certificates.cc',
+  'authority_folder.cc', 'backup.cc', 'cert.cc', 'certificate_chain.cc', 'certificates.cc',
   'console.cc', 'ctl.cc', 'import.cc', 'import_state.cc', 'line_reader.cc',
   'local_client.cc', 'operator.cc', 'passwd.cc', 'password_file.cc', 'program.cc',
-  'init.cc', 'remote_node.cc', 'set_up.cc', 'erase.cc', 'send_many.cc', 'recover.cc',
+  'init.cc', 'remote_node.cc', 'set_up.cc', 'erase.cc', 'send_many.cc', 'recover.cc', 'files.cc',
   'private_node.cc', 'service_user.cc', 'sqlite_file.cc', 'token.cc', 'trace.cc',
   'import_users.cc', 'rebalance.cc', 'remove.cc', 'salvage.cc', 'scrub.cc', 'backfill.cc')
 commands_dependencies = [spdlog, auth, mosquitto, sink, salvage, config, bench, dependency('CLI11'),

@@ -1,10 +1,5 @@
 #include "tools/skald/password_file.h"
 
-#include <fcntl.h>
-#include <sys/file.h>
-#include <sys/stat.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
@@ -13,10 +8,10 @@
 #include <sstream>
 #include <vector>
 
-#include "actors/process/new_file.h"
 #include "config/file.h"
 #include "mqtt/auth/directory.h"
 #include "mqtt/auth/mosquitto_files.h"
+#include "tools/skald/files.h"
 
 namespace skald::tools {
 
@@ -26,30 +21,6 @@ Error failed(const std::string& path, const char* what) {
   return Error{path + ": cannot " + what + ": " + std::strerror(errno)};
 }
 
-/// Holds an advisory lock on a folder, so that concurrent runs of `skald passwd` take turns. A lock
-/// on the password file itself would not help, because that file is replaced. The lock is also
-/// released if the process ends.
-class FolderLock {
- public:
-  explicit FolderLock(const std::string& folder)
-      : fd_(open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC)) {
-    do {
-      held_ = fd_ >= 0 && flock(fd_, LOCK_EX) == 0;
-    } while (!held_ && errno == EINTR);
-  }
-  ~FolderLock() {
-    if (fd_ >= 0) close(fd_);
-  }
-  FolderLock(const FolderLock&) = delete;
-  FolderLock& operator=(const FolderLock&) = delete;
-
-  bool held() const { return held_; }
-
- private:
-  int fd_;
-  bool held_ = false;
-};
-
 struct Lines {
   std::string others;  // all lines except the user's
   bool found = false;
@@ -57,8 +28,7 @@ struct Lines {
 
 Result<Lines> read_lines(const std::string& path, const std::string& user) {
   Lines read;
-  if (access(path.c_str(), F_OK) != 0 && errno == ENOENT) return read;
-  const auto file = config::read_account_file(path);
+  const auto file = read_if_there(path);
   if (!file) return file.error();
   std::istringstream lines(*file);
   for (std::string line; std::getline(lines, line);) {
@@ -70,18 +40,6 @@ Result<Lines> read_lines(const std::string& path, const std::string& user) {
     }
   }
   return read;
-}
-
-/// Replaces the file in one step: a node that reloads meanwhile must not read half a file.
-Status replace_file(const std::string& path, const std::string& text) {
-  struct stat old {};
-  const bool existed = stat(path.c_str(), &old) == 0;
-  actors::NewFile file(path);
-  Status done = file.create();
-  // Keep owner and permissions: the node may run as another user.
-  if (done && existed) done = file.share(old.st_uid, old.st_gid, old.st_mode & 0777);
-  if (done) done = file.write(text);
-  return done ? file.finish() : done;
 }
 
 /// Checks the file as a node would.
@@ -110,7 +68,7 @@ Status change(const std::string& named, const std::string& user, const Change& c
   if (!lines) return lines.error();
   const Result<std::string> text = changed(path.string(), *lines);
   if (!text) return text.error();
-  return replace_file(path.string(), *text);
+  return replace_file(path.string(), *text, 0600);
 }
 
 }  // namespace
