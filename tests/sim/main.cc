@@ -124,6 +124,10 @@ bool sane(const BatchResult& batch) {
     enough =
         sane(batch.of(World::kStreams), {{Count::kAcked, 50}}, {Fault::kCrash, Fault::kSplit}) &&
         enough;
+  if (batch.of(World::kClocks)[Count::kSeeds] >= 100)
+    enough = sane(batch.of(World::kClocks), {{Count::kReads, 30}, {Count::kStarts, 3}},
+                  {Fault::kCrash, Fault::kDrift}) &&
+             enough;
   return enough;
 }
 

@@ -13,7 +13,7 @@ sim_mqtt_sources = files('nodes/mqtt_client.cc', 'nodes/mqtt_links.cc', 'nodes/m
   'nodes/node_admin.cc', 'nodes/node_rules.cc')
 # A unit of their own, so that a change of one world compiles quickly.
 sim_world_sources = files('nodes/problems_world.cc', 'nodes/mixed_world.cc',
-  'nodes/operator_requests.cc')
+  'nodes/operator_requests.cc', 'nodes/clocks_world.cc', 'nodes/lifetimes.cc')
 case_sources = files('cases/broker_cases.cc', 'cases/cluster_cases.cc',
   'cases/install_cases.cc', 'cases/host_cases.cc', 'cases/delivery_channel_cases.cc',
   'cases/cleanup_cases.cc', 'cases/set_up_cases.cc',
@@ -85,6 +85,8 @@ sim_runs = {
   'problems of three': ['--world problems --nodes 3', 1, 5],
   'mixed': ['--world mixed', 1, 30],
   'mixed of three': ['--world mixed --nodes 3', 1, 30],
+  'clocks': ['--world clocks', 1, 40],
+  'a wrong clock': ['--world mqtt --nodes 3', 600001, 20],
 }
 # Simulated time can wait, so these runs yield the CPU to tests with real nodes.
 nice = find_program('nice')

@@ -44,6 +44,8 @@ constexpr int kFirstOfMqtt = 200;
 /// Guards from this number on need a simulation with several nodes.
 constexpr int kFirstOfCluster = 231;
 constexpr int kFirstOfMembers = 431;
+constexpr int kFirstOfClocks = 901;
+constexpr int kLastOfClocks = 919;
 
 /// The seed or script that first detected a switched-off guard.
 struct Catch {
@@ -118,13 +120,15 @@ Catch by_seeds(World world, std::uint32_t nodes, std::uint64_t first, std::uint6
 
 Catch hunt(const GuardInfo& guard, std::uint64_t seeds, unsigned jobs) {
   sabotaged_guard = guard.number;
-  const std::uint32_t nodes = guard.number >= kFirstOfCluster ? 3 : 1;
+  const bool of_clocks = guard.number >= kFirstOfClocks && guard.number <= kLastOfClocks;
+  const std::uint32_t nodes = guard.number >= kFirstOfCluster && !of_clocks ? 3 : 1;
   const bool of_raft = guard.number < 100;
   const bool of_presence =
       std::ranges::count(presence::kGuards, guard.number, &GuardInfo::number) > 0;
   const bool of_room = std::ranges::count(budget::kGuards, guard.number, &GuardInfo::number) > 0;
   const std::uint64_t base = of_presence ? kFirstSeedOfPresence : 0;
   const World world = of_raft                                         ? World::kGroup
+                      : of_clocks                                     ? World::kClocks
                       : of_room                                       ? World::kRoom
                       : guard.number < kFirstOfMqtt                   ? World::kStores
                       : guard.number < kFirstOfMembers || of_presence ? World::kMqtt
@@ -160,7 +164,8 @@ const char* const kTableHead =
     "Written by `./dev sabotage --table tests/sim/SABOTAGE.md`: each guard is switched off alone "
     "in one build, and seeds\n(Raft: group world, ranges: store world, brokers: mqtt world, from "
     "231 on with "
-    "three nodes, from 431 on the members world) are run from 1 on until a checker complains; "
+    "three nodes, from 431 on the members world, 901 to 919 the clocks world) are run from 1 on "
+    "until a checker complains; "
     "where they do not, a script "
     "does. From 201 on,\nscripts come first.\n\n"
     "| number | guard | invariant | checker that caught it | seeds to catch, or script |\n"

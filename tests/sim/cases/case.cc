@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "tests/sim/nodes/clocks_world.h"
 #include "tests/sim/nodes/mixed_world.h"
 #include "tests/sim/nodes/mqtt_world.h"
 #include "tests/sim/nodes/problems_world.h"
@@ -47,9 +48,9 @@ MqttOptions mqtt_options(const Case& one) {
 }  // namespace
 
 const char* name_of(World world) {
-  static constexpr const char* kNames[kWorlds] = {"group",   "stores",   "mqtt",     "splits",
-                                                  "kills",   "members",  "room",     "workers",
-                                                  "streams", "receipts", "problems", "mixed"};
+  static constexpr const char* kNames[kWorlds] = {
+      "group",   "stores",  "mqtt",     "splits",   "kills", "members", "room",
+      "workers", "streams", "receipts", "problems", "mixed", "clocks"};
   return kNames[static_cast<std::size_t>(world)];
 }
 
@@ -70,6 +71,7 @@ Outcome run_case(const Case& one, bool loud) {
   if (one.world == World::kReceipts) return run_receipts({one.seed, one.nodes, one.less}, loud);
   if (one.world == World::kProblems) return run_problems({one.seed, one.nodes, one.less}, loud);
   if (one.world == World::kMixed) return run_mixed({one.seed, one.nodes, one.less}, loud);
+  if (one.world == World::kClocks) return run_clocks({one.seed, one.nodes, one.less}, loud);
   if (is_mqtt(one.world)) return run_mqtt(mqtt_options(one), loud);
   if (one.world == World::kGroup) return GroupWorld(group_options(one), loud).run();
   if (Violation lease = run_leases(one.seed); !lease.none()) return {lease, {}, 0};
@@ -82,6 +84,7 @@ std::string describe(const Case& one) {
   if (one.world == World::kReceipts) return "direct messages and their receipts";
   if (one.world == World::kProblems) return "lasting faults, and the list of problems";
   if (one.world == World::kMixed) return "a mix of features";
+  if (one.world == World::kClocks) return "outages and wrong clocks";
   if (is_mqtt(one.world)) return describe(mqtt_options(one));
   return one.world == World::kGroup ? describe(group_options(one)) : describe(store_options(one));
 }

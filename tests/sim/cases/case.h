@@ -23,8 +23,9 @@ enum class World : std::uint8_t {
   kReceipts,  ///< direct messages to devices that come and go (receipts_world.h)
   kProblems,  ///< lasting faults, which the nodes must name (problems_world.h)
   kMixed,     ///< random sets of features, whose settings change (mixed_world.h)
+  kClocks,    ///< outages and wrong clocks, and when things end (clocks_world.h)
 };
-inline constexpr std::size_t kWorlds = 12;
+inline constexpr std::size_t kWorlds = 13;
 constexpr bool is_mqtt(World world) { return world >= World::kMqtt; }
 const char* name_of(World world);
 /// Looks up a world by name, and stores it in `world`. Returns false if the name is unknown.

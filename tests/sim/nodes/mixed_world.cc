@@ -18,6 +18,7 @@ class MixedWorld {
       : options_(options), random_(mix_seed(options.seed) ^ 0x5a3a) {}
 
   Outcome run(bool loud) {
+    draw_wrong_clock(options_.seed, shop_.cluster, shop_.scheduler);
     set_up();
     for (const Micros end = now() + random_.between(5, 20) * kSecond; now() < end; step()) {
       if (has_[kFaults] && now() >= fault_until_ && random_.one_in(300))

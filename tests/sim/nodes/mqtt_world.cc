@@ -8,11 +8,13 @@
 #include <utility>
 #include <vector>
 
+#include "kv/timing.h"
 #include "tests/chaos/checker/check.h"
 #include "tests/sim/engine/partitions.h"
 #include "tests/sim/engine/trace.h"
 #include "tests/sim/nodes/greedy_tenant.h"
 #include "tests/sim/nodes/queue_checks.h"
+#include "tests/sim/nodes/wrong_clock.h"
 
 namespace skald::sim {
 namespace {
@@ -47,6 +49,7 @@ class MqttWorld {
         operator_(cluster_, stage_, scheduler_, random_.fork()) {}
 
   Outcome run() {
+    draw_wrong_clock(options_.seed, cluster_, scheduler_);
     start_nodes();
     stage_.group_size = options_.group_size;
     stage_.has_small_groups = options_.node.traced == kOfSmallGroups;
@@ -289,6 +292,8 @@ class MqttWorld {
                          ? kLeaderless
                          : Micros{200 * kMillisecond};
     options.eps_us += options_.node.clock_skew;
+    if (has_wrong_clock(options_.seed, options_.node.nodes))
+      options.eps_us += timing::kMaxClockDifferenceMs * kMillisecond;
     // Allow four slow syncs for a SUBSCRIBE or UNSUBSCRIBE: two in the inbox range, and then two in
     // the dist range. On the way to each and back, it passes some eight mailboxes.
     if (options_.node.disk.slow_per_mille > 0) options.request_us = 4 * options_.node.disk.slow;
@@ -507,6 +512,7 @@ std::string describe(const MqttOptions& options) {
     text += ", " + std::to_string(options.room->disk >> 20) + " MiB of disk, " +
             std::to_string(options.room->memory >> 20) + " MiB of memory";
   }
+  if (has_wrong_clock(options.seed, options.node.nodes)) text += ", a wrong clock";
   if (options.node.zones > 0) text += ", zones";
   if (options.slow_sync > 0) text += ", a slow disk";
   if (options.group_size > 3) text += ", groups of " + std::to_string(options.group_size);

@@ -16,6 +16,7 @@ class ReceiptsWorld {
         shop_(draw_shop_nodes(options.nodes, random_), 2) {}
 
   Outcome run(bool loud) {
+    draw_wrong_clock(options_.seed, shop_.cluster, shop_.scheduler);
     for (const auto& node : shop_.cluster.nodes) node->on_begin_anew = [] {};
     for (const std::uint32_t expiry_s : {0U, 0U, 1U, broker::kHour, broker::kHour, broker::kHour})
       add_device(expiry_s);

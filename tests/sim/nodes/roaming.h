@@ -8,6 +8,7 @@
 #include <string>
 
 #include "tests/sim/nodes/shop.h"
+#include "tests/sim/nodes/wrong_clock.h"
 
 namespace skald::sim {
 

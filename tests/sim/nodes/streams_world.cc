@@ -14,6 +14,7 @@ class StreamsWorld {
       : options_(options), random_(mix_seed(options.seed) ^ 0x57e4), shop_(draw_nodes(), 2) {}
 
   Outcome run(bool loud) {
+    draw_wrong_clock(options_.seed, shop_.cluster, shop_.scheduler);
     for (const auto& node : shop_.cluster.nodes) node->on_begin_anew = [] {};
     shop_.add_stream(stream_);
     for (int i = 0; i < 2; ++i) {

@@ -15,6 +15,7 @@ class WorkersWorld {
         shop_(draw_shop_nodes(options.nodes, random_), 2) {}
 
   Outcome run(bool loud) {
+    draw_wrong_clock(options_.seed, shop_.cluster, shop_.scheduler);
     for (const auto& node : shop_.cluster.nodes) node->on_begin_anew = [] {};
     shop_.declare("$share/dead/$dead-letters/dead", {});
     shop_.declare(kGroup, settings_);
