@@ -1,6 +1,6 @@
 balancers_sources = files('balancer.cc', 'cluster/cluster.cc', 'cluster/controls.cc',
   'cluster/landscapes.cc', 'cluster/margin.cc', 'cluster/peers.cc', 'node_drain.cc',
-  'cluster/cluster_removals.cc',
+  'cluster/clocks.cc', 'cluster/cluster_removals.cc',
   'cluster/cluster_symptoms.cc', 'cluster/rebuilds.cc', 'cluster/scrubs.cc',
   'cluster/levels.cc', 'cluster/node_states.cc', 'even_out.cc', 'node_removal.cc', 'pace.cc',
   'range_bootstrap.cc', 'range_leader.cc', 'range_split.cc', 'redundant_epoch_removal.cc',

@@ -227,6 +227,21 @@ inline constexpr std::uint64_t kForgetAddressUs = 3'600'000'000;
 /// A starting node adopts the time of the others if its own differs by more than this.
 inline constexpr std::uint64_t kMaxClockDifferenceMs = 500;
 
+// -- Node time while a node runs (gossip/node_time.h, balancers/cluster/clocks.h)
+
+/// Node time is corrected this often, by at most kSlewPercent of the time that has passed.
+inline constexpr std::uint64_t kClockSpanUs = 100'000;
+inline constexpr std::uint64_t kSlewPercent = 2;
+/// If no thread reads the time for this long, the time since boot has jumped.
+inline constexpr std::uint64_t kClockJumpUs = 1'000'000;
+/// After a jump, a node waits up to this long for the voters' verdict before it acts again.
+inline constexpr std::uint64_t kAwaitVerdictUs = 2'000'000;
+/// A jump counts if a majority of the voters has it within this time.
+inline constexpr std::uint64_t kShareJumpUs = 10'000'000;
+/// A node compares its clocks with the voters' this often; while they differ, more often.
+inline constexpr std::uint64_t kCompareClocksUs = 5'000'000;
+inline constexpr std::uint64_t kCompareAgainUs = 1'000'000;
+
 // -- Relays through a third node (gossip/relay_path.h)
 
 /// After this much silence, a direct link is in doubt, and the node begins to look for a relay.
@@ -349,6 +364,9 @@ static_assert(kLivenessUs < kHeardUs + kDeadUs && kDeadUs < kToLearnerUs &&
 static_assert(kIntroduceUs < kFoundingAnswerUs && kCallAgainMaxUs < kWaitForCallUs,
               "a node that is up is heard before another one founds a cluster");
 static_assert(kStreamWaitMs + 2 * kReviewReadsMs < kPassedOnMs, "a read that waits is not lost");
+static_assert(4 * kClusterTickMs * 1000 < kClockJumpUs, "an idle node sees no jump");
+static_assert(kCompareClocksUs * kSlewPercent / 100 < kMaxClockDifferenceMs * 1000,
+              "clocks that drift stay close between two comparisons");
 static_assert(kRestoreAheadUs >= 2 * kMaxClockDifferenceMs * 1000, "clocks differ both ways");
 
 }  // namespace skald::timing

@@ -36,6 +36,7 @@ Handlers ClusterActor::make_handlers() {
   });
   const auto self = caf::actor_cast<caf::actor>(ctrl());
   for (const Port port : {Port::cluster, Port::gossip}) node_.network->listen_lazily(port, self);
+  node_.network->listen(Port::clocks, self);
   // Other nodes may still send publishes that are meant for an earlier run of this node. Listen on
   // the delivery ports until the loops take them over, so that hear() can reject those publishes.
   for (std::uint16_t channel = 0; channel < kDeliveryChannels; ++channel) {
@@ -66,6 +67,7 @@ Handlers ClusterActor::make_handlers() {
           },
           [this](const StoreAnnounced& store) {
             cluster_.landscapes().announce(store.store, store.says, store.loads);
+            cluster_.clocks().follow_stamp(store.stamp_us);
             carry_out();
           },
           [this](const BootstrapPlanned& planned) {
@@ -140,6 +142,7 @@ void ClusterActor::hear(const PeerFrames& frames) {
 }
 
 Status ClusterActor::hear(const PeerFrames& frames, const std::string& bytes) {
+  if (frames.port == Port::clocks) return cluster_.clocks().hear(frames.from, bytes);
   if (frames.port == Port::cluster) {
     const Result<landscape::Introduction> says = wire::decode_introduction(bytes);
     if (!says) return says.error();
@@ -184,6 +187,9 @@ void ClusterActor::command(const OperatorCommand& wanted) {
 void ClusterActor::carry_out(std::function<void(const Status&)> then) {
   cluster::Ready ready = cluster_.take_ready();
   Network& network = *node_.network;
+  if (!ready.steering.empty()) node_.clock.steer(ready.steering);
+  for (auto& [to, frame] : ready.clock_frames)
+    network.send(to, Channel::control, Port::clocks, std::move(frame));
   for (const Notice& notice : ready.notices) log_notice(notice);
   if (ready.waits_for) node_.waits_for.set(*ready.waits_for);
   const auto send_to = [&network](NodeId to, Port port, bool is_urgent, std::string frame) {

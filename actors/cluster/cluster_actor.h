@@ -43,6 +43,7 @@ class ClusterActor final : public Pinned, private cluster::Environment {
 
   std::uint64_t now_us() const override { return Clock::cluster_us(); }
   std::uint64_t wall_us() const override { return node_.clock.now_us(); }
+  gossip::TimeReading time() const override { return node_.clock.reading(); }
   LinkState link(NodeId node) const override { return node_.network->link(node, Port::cluster); }
   std::uint64_t silent_us(NodeId node) const override { return node_.network->silent_us(node); }
   bool is_relayed(NodeId node) const override { return node_.network->is_relayed(node); }

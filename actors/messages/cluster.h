@@ -35,6 +35,7 @@ struct StoreAnnounced {
   StoreKind store = StoreKind::dist;
   landscape::StoreAnnouncement says;
   std::map<RangeId, range::LoadReport> loads{};  ///< loads of the inbox ranges that the store leads
+  std::uint64_t stamp_us = 0;                    ///< the newest one that it has applied
 };
 
 /// Cluster -> store: the latest information about the stores of the same kind on all nodes, and

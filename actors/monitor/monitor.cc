@@ -181,7 +181,7 @@ void Monitor::note_elections(const admin::StoreReport& now) {
                       .text = fmt::format("this node has replaced the lost leader of a range of {}",
                                           store_name(kStoreKinds[now.store - 1])),
                       .count = now.elections - before.elections},
-                     Clock::wall_ms());
+                     node_.clock.time_of_day_ms());
 }
 
 void Monitor::complete() {

@@ -74,7 +74,7 @@ void Monitor::note_refusal(const http::Request& request,
                                                             : " for a token that is not accepted");
   const std::string by = token ? api::holder_of(*token, request.from) : request.from;
   const journal::Event event{journal::Kind::refusal, what, by, token ? token->tenant : ""};
-  if (node_.journal->sum(event, Clock::wall_ms()) == journal::Buffer::Summed::first)
+  if (node_.journal->sum(event, node_.clock.time_of_day_ms()) == journal::Buffer::Summed::first)
     log_warning("api: {} by {}; the journal counts its repeats in this minute", what, by);
 }
 
@@ -91,7 +91,7 @@ std::optional<http::Response> Monitor::answer(std::uint64_t number, const http::
     const api::ApiHandler::Reply reply = api_handler_.identify_for_metrics(request);
     note_refusal(request, reply.response);
     if (reply.response) return reply.response;
-    token_uses_.used(*reply.token, Clock::wall_ms());
+    token_uses_.used(*reply.token, node_.clock.time_of_day_ms());
   }
   return metrics_or_health(request.path);
 }
@@ -121,7 +121,7 @@ std::optional<http::Response> Monitor::ask(std::uint64_t number, const http::Req
                                            const Result<api::Arguments>* parsed) {
   follow_stored_tokens();
   api::ApiHandler::Reply reply = api_handler_.take(request, parsed);
-  if (reply.token) token_uses_.used(*reply.token, Clock::wall_ms());
+  if (reply.token) token_uses_.used(*reply.token, node_.clock.time_of_day_ms());
   if (reply.token) http_->trust(number, owner_of_connection(*reply.token));
   note_refusal(request, reply.response, reply.token);
   if (reply.response) return reply.response;

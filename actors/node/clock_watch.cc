@@ -18,6 +18,7 @@ Status ClockWatch::begin(store::DataDirectory& directory) {
 }
 
 void ClockWatch::look() {
+  if (clock_.awaits_verdict()) return;
   const bool has_changed = difference_.read(Clock::wall_ms(), clock_.now_ms());
   const WallTime wall = difference_.wall_time();
   Clock::set_wall_time(wall);

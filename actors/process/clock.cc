@@ -21,28 +21,51 @@ std::int64_t wall_us() {
 
 }  // namespace
 
-Clock::Clock() : offset_us_(wall_us() - read_us(CLOCK_BOOTTIME)) {}
+Clock::Clock() { take_over(static_cast<std::uint64_t>(wall_us())); }
 
 std::uint64_t Clock::monotonic_us() { return static_cast<std::uint64_t>(read_us(CLOCK_BOOTTIME)); }
 
+/// A reader loads in the opposite order. So its offset is at least as new as its span, and its
+/// floor as its offset.
+void Clock::publish() const {
+  unjudged_until_us_ = time_.unjudged_until_us();
+  floor_us_ = time_.span().floor_us;
+  offset_us_ = time_.span().offset_us;
+  until_us_ = time_.span().until_us;
+  others_ahead_ms_ = time_.time_of_day().value_or(WallTime{kOwnWall}).ahead_ms;
+}
+
 std::uint64_t Clock::now_us() const {
-  return static_cast<std::uint64_t>(read_us(CLOCK_BOOTTIME) +
-                                    offset_us_.load(std::memory_order_relaxed));
+  const std::uint64_t boot_us = monotonic_us();
+  const gossip::NodeTime::Span span{until_us_, offset_us_, floor_us_};
+  return boot_us < span.until_us ? span.at(boot_us) : reading().now_us;
+}
+
+gossip::TimeReading Clock::reading() const {
+  const std::lock_guard lock(changing_);
+  const gossip::TimeReading now = time_.reading(monotonic_us(), wall_ms(), settled_);
+  publish();
+  return now;
+}
+
+void Clock::steer(const gossip::Steering& steering) {
+  const std::lock_guard lock(changing_);
+  time_.steer(monotonic_us(), steering, time_scale_);
+  publish();
 }
 
 std::uint64_t Clock::not_before(std::uint64_t us) {
   const std::lock_guard lock(changing_);
-  const std::uint64_t now = now_us();
-  if (now >= us) return 0;
-  offset_us_.fetch_add(static_cast<std::int64_t>(us - now), std::memory_order_relaxed);
-  return us - now;
+  const std::uint64_t jump_us = time_.not_before(monotonic_us(), us);
+  publish();
+  return jump_us;
 }
 
 bool Clock::take_over(std::uint64_t us) {
   const std::lock_guard lock(changing_);
   if (settled_) return false;
-  offset_us_.store(static_cast<std::int64_t>(us) - read_us(CLOCK_BOOTTIME),
-                   std::memory_order_relaxed);
+  time_.set(monotonic_us(), us);
+  publish();
   return true;
 }
 
@@ -54,6 +77,10 @@ void Clock::settle() {
 std::uint64_t Clock::now_ms() const { return now_us() / 1000; }
 
 std::uint64_t Clock::wall_ms() { return static_cast<std::uint64_t>(wall_us()) / 1000; }
+
+std::uint64_t Clock::time_of_day_ms() const {
+  return others_ahead_ms_ == kOwnWall ? wall_ms() : wall_time().of(now_ms());
+}
 
 std::uint64_t Clock::boot_ms() {
   static std::atomic<std::int64_t> known_ms = 0;

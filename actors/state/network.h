@@ -42,6 +42,7 @@ enum class Port : std::uint16_t {
   gossip = 5,        ///< within a cluster: gossip/gossip.h
   relay = 6,         ///< the network's own probes for relays
   admin = 7,         ///< operators' questions that go to all nodes
+  clocks = 8,        ///< balancers/cluster/clocks.h
   loops = 16,        ///< the first of the loops' ports: see port_of_loop
 };
 

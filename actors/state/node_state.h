@@ -246,6 +246,7 @@ struct NodeState {
   /// The cluster time until which this node may serve. Unlimited without a cluster.
   std::uint64_t act_until_us() const {
     if (network == nullptr) return ~std::uint64_t{0};
+    if (clock.awaits_verdict()) return 0;
     return std::min(serve_until(StoreKind::dist), epoch_until_us.load(std::memory_order_relaxed));
   }
   std::uint64_t serve_until(StoreKind store) const {

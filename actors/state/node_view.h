@@ -18,7 +18,7 @@ class NodeView final : public admin::Node {
   bool has_cluster() const override { return node_.network != nullptr; }
 
   std::uint64_t now_ms() const override { return node_.clock.now_ms(); }
-  std::uint64_t wall_ms() const override { return Clock::wall_ms(); }
+  std::uint64_t wall_ms() const override { return node_.clock.time_of_day_ms(); }
   WallTime wall_time() const override { return Clock::wall_time(); }
   std::uint64_t monotonic_us() const override { return Clock::monotonic_us(); }
   std::uint64_t cluster_us() const override { return Clock::cluster_us(); }

@@ -312,8 +312,8 @@ void StoreActor::tell_node(stores::Ready& ready) {
     is_failing_ ? ++node_.stores_failing : --node_.stores_failing;
   }
   if (auto& news = ready.announcement) {
-    send(node_.cluster,
-         StoreAnnounced{service_.kind(), std::move(news->says), std::move(news->loads)});
+    send(node_.cluster, StoreAnnounced{service_.kind(), std::move(news->says),
+                                       std::move(news->loads), news->stamp_us});
   }
   if (!ready.waits_for.empty()) node_.waits_for.set(ready.waits_for);
   if (auto& with = ready.started) {

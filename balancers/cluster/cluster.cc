@@ -45,6 +45,7 @@ Cluster::Cluster(Start start, const config::Options& options, const Environment&
 
 void Cluster::tick() {
   if (status_.gives_up) return;
+  clocks_.tick();
   if (const std::uint32_t level = environment_.level(); level > self_.level) {
     self_.level = level;
     has_news_ = true;

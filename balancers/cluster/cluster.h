@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "balancers/cluster/clocks.h"
 #include "balancers/cluster/cluster_symptoms.h"
 #include "balancers/cluster/controls.h"
 #include "balancers/cluster/landscapes.h"
@@ -63,6 +64,7 @@ class Cluster {
   /// margin().
   void leave();
   Landscapes& landscapes() { return landscapes_; }
+  Clocks& clocks() { return clocks_; }
 
   // -- other nodes
 
@@ -148,7 +150,8 @@ class Cluster {
                            peers_,     landscapes_, controls_,    removals_};
   Scrubs scrubs_{states_, gossip_, ready_};
   Rebuilds rebuilds_;
-  ClusterSymptoms symptoms_{states_, scrubs_, rebuilds_, self_.name};
+  Clocks clocks_{states_, ready_};
+  ClusterSymptoms symptoms_{states_, scrubs_, rebuilds_, clocks_, self_.name};
   landscape::NodeStatus status_;
   landscape::NodeStatus told_;
   std::string waits_for_;

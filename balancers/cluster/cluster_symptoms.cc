@@ -25,6 +25,7 @@ constexpr std::uint64_t kMoveUs = 30'000'000;
 
 std::vector<problem::Symptom> ClusterSymptoms::look(const Ready& ready) {
   add_nodes();
+  clocks_.add_symptoms(own_name_, symptoms_);
   add_links();
   add_damage();
   add_redundancy(ready);

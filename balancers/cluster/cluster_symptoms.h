@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "balancers/cluster/clocks.h"
 #include "balancers/cluster/node_states.h"
 #include "balancers/cluster/rebuilds.h"
 #include "config/problems/symptoms.h"
@@ -18,8 +19,12 @@ namespace skald::cluster {
 class ClusterSymptoms {
  public:
   ClusterSymptoms(const NodeStates& states, const Scrubs& scrubs, const Rebuilds& rebuilds,
-                  std::string own_name)
-      : states_(states), scrubs_(scrubs), rebuilds_(rebuilds), own_name_(std::move(own_name)) {}
+                  const Clocks& clocks, std::string own_name)
+      : states_(states),
+        scrubs_(scrubs),
+        rebuilds_(rebuilds),
+        clocks_(clocks),
+        own_name_(std::move(own_name)) {}
 
   /// Call it once a second. Requires: `ready` has new views, voters and a margin.
   std::vector<problem::Symptom> look(const Ready& ready);
@@ -52,6 +57,7 @@ class ClusterSymptoms {
   const NodeStates& states_;
   const Scrubs& scrubs_;
   const Rebuilds& rebuilds_;
+  const Clocks& clocks_;
   const std::string own_name_;
   problem::Symptoms symptoms_;
   std::map<RangeId, Leaders> leaders_;

@@ -17,6 +17,7 @@
 #include "config/base/store_kind.h"
 #include "config/problems/symptoms.h"
 #include "gossip/gossip.h"
+#include "gossip/node_time.h"
 #include "kv/host/disk_health.h"
 #include "kv/landscape/node_status.h"
 
@@ -35,7 +36,8 @@ inline constexpr const char* kPermitSetting = "rebuild";  ///< see rebuilds.h
 class Environment {
  public:
   virtual std::uint64_t now_us() const = 0;   ///< monotonic
-  virtual std::uint64_t wall_us() const = 0;  ///< the node's wall-clock time
+  virtual std::uint64_t wall_us() const = 0;  ///< node time
+  virtual gossip::TimeReading time() const { return {}; }
   /// The time since a connected node last answered.
   virtual std::uint64_t silent_us(NodeId node) const = 0;
   virtual LinkState link(NodeId /*node*/) const { return {}; }
@@ -98,6 +100,9 @@ struct Changes {
 
 /// The core's output. The shell carries it out in field order.
 struct Ready {
+  gossip::Steering steering;  ///< for gossip::NodeTime::steer()
+  /// To be sent at once, for Clocks::hear() of those nodes.
+  std::vector<std::pair<NodeId, std::string>> clock_frames;
   std::vector<Notice> notices;
   std::optional<std::string> waits_for;  ///< tells operators why the node is not ready yet
 

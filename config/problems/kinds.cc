@@ -30,6 +30,12 @@ constexpr KindInfo kKinds[] = {
    "Clients from other machines and stored tokens are refused, because rights may have changed.",
    "`skald salvage` has said that users, roles, tokens or bans may be lost or outdated.",
    "Check and correct them, and then run `skald ctl confirm`."},
+  {Kind::clock_wrong, "clock_wrong", Severity::warning, lasting(5),
+   "a node, or two that disagree",
+   "The node may refuse valid tokens and certificates; it cannot join while its clock precedes "
+   "its own certificates.",
+   "Compare `date -u` on the machines; `timedatectl` tells whether NTP works.",
+   "Run NTP on that machine; the node needs no restart. See docs/guides/clocks.md."},
   {Kind::node_silent, "node_silent", Severity::error, lasting(10),
    "a node",
    "The node's clients have to use other nodes, and its ranges have one copy less.",

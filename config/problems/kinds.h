@@ -15,6 +15,7 @@ enum class Kind : std::uint8_t {
   rebuild_waits,
   data_lost,
   salvage_unconfirmed,
+  clock_wrong,
   node_silent,
   node_stopped,
   node_not_serving,

@@ -101,6 +101,7 @@ Announcement Placement::describe() const {
   for (const auto& [id, range] : host_->ranges()) {
     announcement.says.has_slow_disk |= range->has_slow_disk();
     if (range->initialised()) {
+      announcement.stamp_us = std::max(announcement.stamp_us, range->applier().stamp_us());
       announcement.says.replicas.push_back(
           {range->descriptor(), range->leads_up_to_date(), range->raft().term()});
     } else {

@@ -48,6 +48,7 @@ struct Announcement {
   landscape::StoreAnnouncement says;
   /// The load of each range that this store leads and that may be split.
   std::map<RangeId, range::LoadReport> loads;
+  std::uint64_t stamp_us = 0;  ///< time stamp of the newest command that a local replica applied
 };
 
 /// Reports that this store is ready to serve clients.

@@ -261,7 +261,9 @@ void MqttNode::answer_for_earlier_epoch(const wire::DeliveryBatch& batch) {
 /// Returns the times at which the node's leases expire. See NodeState::act_until_us.
 broker::Leases MqttNode::leases() const {
   if (alone()) return {};
-  return {monotonic_us(), std::min(store(StoreKind::dist).serve_until(), epoch_until_),
+  const bool awaits_verdict = monotonic_us() < time_.unjudged_until_us();
+  return {monotonic_us(),
+          awaits_verdict ? 0 : std::min(store(StoreKind::dist).serve_until(), epoch_until_),
           epoch_until_, store(StoreKind::retain).serve_until()};
 }
 

@@ -104,8 +104,9 @@ void MqttNode::start() {
   trace_.fold(1, id_.value, process_);
   if (trace_.loud()) trace_.say(id_.value, "starts");
   clock_ = node::ClockDifference(directory_.clock);
-  wall_base_ = machine_clock_.wall_us() - monotonic_us() -
-               (machine_ms() - clock_.at_start(machine_ms())) * 1000;
+  time_ = {};
+  time_.set(monotonic_us(),
+            machine_clock_.wall_us() - (machine_ms() - clock_.at_start(machine_ms())) * 1000);
   epoch_ = {id_, EpochNumber{0}};
   level_ = kOldestLevel;
   rewritten_.clear();

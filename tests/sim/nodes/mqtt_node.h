@@ -25,6 +25,7 @@
 #include "config/base/store_kind.h"
 #include "config/options.h"
 #include "gossip/counters.h"
+#include "gossip/node_time.h"
 #include "kv/host/disk_health.h"
 #include "kv/host/disk_room.h"
 #include "kv/landscape/known_node.h"
@@ -395,11 +396,15 @@ class MqttNode final : private broker::Shared {
   /// Runs `letter` now, or when the frozen process resumes.
   void awake(Letter letter);
   Micros monotonic_us() const { return machine_clock_.boot_us(); }
-  std::uint64_t wall_us() const { return wall_base_ + monotonic_us(); }
+  std::uint64_t wall_us() const { return time_.read(monotonic_us()); }
+  /// See Clock::time_of_day_ms().
+  std::uint64_t time_of_day_ms() const {
+    return time_.time_of_day() ? wall_time().of(wall_us() / 1000) : machine_ms();
+  }
   std::uint64_t machine_ms() const { return machine_clock_.wall_us() / 1000; }
   /// Does the work of ClockWatch::look().
   void watch_clock(bool has_epoch);
-  WallTime wall_time() const override { return clock_.wall_time(); }
+  WallTime wall_time() const override { return time_.time_of_day().value_or(clock_.wall_time()); }
   unsigned first_inbox_ranges() const { return alone() ? 4 : 2; }
   bool alone() const { return options_.nodes == 1 && options_.voters != 0; }
   Machine machine() const { return static_cast<Machine>(id_.value); }
@@ -459,7 +464,7 @@ class MqttNode final : private broker::Shared {
   Disk disk_;
   Directory directory_;
   MachineClock machine_clock_{scheduler_};
-  std::uint64_t wall_base_ = MachineClock::kStartUs;  // node time less monotonic_us()
+  mutable gossip::NodeTime time_;
   node::ClockDifference clock_;
   std::vector<std::unique_ptr<StoreShell>> stores_;  // dist, inbox, retain
   std::uint64_t process_ = 0;

@@ -162,9 +162,8 @@ void MqttNode::Control::take(node::Step step) {
       for (const auto& store : node_.stores_) store->start();
       return lifecycle_.stores_opened();
     case node::Step::begin_epoch:
-      if (const std::uint64_t stamp_us = lifecycle_.newest_stamp_us(); stamp_us > wall_us()) {
-        node_.wall_base_ += stamp_us - wall_us();
-      }
+      node_.time_.not_before(node_.monotonic_us(), lifecycle_.newest_stamp_us());
+      is_settled_ = true;
       node_.watch_clock(true);
       return node_.begin_epoch(lifecycle_.begin_epoch(wall_us() / 1000));
     case node::Step::open_listeners:
@@ -298,6 +297,12 @@ void MqttNode::Control::carry_out() {
       if (is_urgent) other.collect();
     });
   };
+  if (!ready.steering.empty()) node_.time_.steer(node_.monotonic_us(), ready.steering, 1);
+  for (const auto& [to, frame] : ready.clock_frames) {
+    send_to_cluster(to, true, [from = node_.id_, frame](cluster::Cluster& other) {
+      SKALD_ASSERT(other.clocks().hear(from, frame));
+    });
+  }
   for (const Notice& notice : ready.notices) say(notice.text);
   if (ready.symptoms && node_.monitor_) node_.monitor_->watch().add(std::move(*ready.symptoms));
   if (ready.waits_for) node_.waits_for_ = *ready.waits_for;

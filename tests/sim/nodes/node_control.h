@@ -62,6 +62,9 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
   // cluster::Environment
   std::uint64_t now_us() const override { return node_.monotonic_us(); }
   std::uint64_t wall_us() const override { return node_.wall_us(); }
+  gossip::TimeReading time() const override {
+    return node_.time_.reading(node_.monotonic_us(), node_.machine_ms(), is_settled_);
+  }
   std::uint64_t silent_us(NodeId node) const override;
   std::uint64_t clients() const override { return node_.sockets_.size(); }
   std::string refusal() const override { return {}; }
@@ -105,6 +108,7 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
   std::set<NodeId> gone_;
   tenant::UsageExchange usage_exchange_;
   bool is_refused_as_removed_ = false;
+  bool is_settled_ = false;  // see Clock::settle()
   bool sheds_clients_ = false;
   Letter after_leaving_;  // callback to pass to stop() once Lifecycle::has_left() is true
   Letter on_stopped_;

@@ -67,7 +67,7 @@ void MqttNode::Monitor::look() {
   now.needs_restart = node_.reload_.needs_restart;
   const problem::Watch::Ready ready = watch_.look(std::move(now));
   for (const problem::Change& change : ready.reported) journal_.add(event_of(change), change.at_ms);
-  if (statistics_->has_sums()) journal_.tick(statistics_->totals(), node_.machine_ms());
+  if (statistics_->has_sums()) journal_.tick(statistics_->totals(), node_.time_of_day_ms());
 }
 
 }  // namespace skald::sim

@@ -26,7 +26,7 @@ class MqttNode::View final : public admin::Node {
   bool has_cluster() const override { return !node_.alone(); }
 
   std::uint64_t now_ms() const override { return node_.wall_us() / kMillisecond; }
-  std::uint64_t wall_ms() const override { return node_.machine_ms(); }
+  std::uint64_t wall_ms() const override { return node_.time_of_day_ms(); }
   WallTime wall_time() const override { return node_.wall_time(); }
   std::uint64_t monotonic_us() const override { return node_.monotonic_us(); }
   std::uint64_t cluster_us() const override { return monotonic_us(); }

@@ -227,6 +227,7 @@ void MqttNode::StoreShell::carry_out() {
   if (ready.announcement) {
     node_.control_->tell_cluster([kind = kind_, news = *ready.announcement](cluster::Cluster& to) {
       to.landscapes().announce(kind, news.says, news.loads);
+      to.clocks().follow_stamp(news.stamp_us);
     });
   }
   if (!ready.waits_for.empty()) node_.waits_for_ = ready.waits_for;
