@@ -173,7 +173,7 @@ std::vector<std::string> role_warnings(const Directory& users) {
   for (const std::string_view name : std::set(names.begin(), names.end())) {
     if (users.policy_of_roles(name).why_none == nullptr) continue;
     lines.push_back("the default role " + std::string(name) +
-                    " does not exist, so its clients are refused; `role set` makes it");
+                    " does not exist, so its clients are refused; `apply` or `role set` makes it");
   }
   table.scan(records::key_of(records::Kind::role), {},
              [&](std::string_view name, std::string_view text) {

@@ -1,4 +1,5 @@
-// `skald init` writes a safe set-up for one node or several (docs/guides/init.md).
+// `skald init` writes a safe set-up for one node or several, and extends it later
+// (docs/guides/first-cluster.md, machines.md).
 #pragma once
 
 #include <CLI/CLI.hpp>
@@ -10,7 +11,11 @@ namespace skald::tools {
 struct InitArguments {
   std::string directory = ".";
   std::string env = "Prod";
-  std::vector<std::string> nodes = {"node1"};  ///< each is NAME or NAME=HOST
+  std::vector<std::string> nodes;  ///< each is NAME or NAME=HOST
+  std::vector<std::string> names;  ///< further hosts for the certificates of all listeners
+  bool passwords = false;
+  bool browsers = false;
+  bool add = false;  ///< `directory` has a set-up already
 };
 
 CLI::App* add_init_command(CLI::App& app, InitArguments& arguments);

@@ -3,7 +3,8 @@ commands_sources = bench_cli + files(
   'authority_folder.cc', 'backup.cc', 'cert.cc', 'certificate_chain.cc', 'certificates.cc',
   'console.cc', 'ctl.cc', 'import.cc', 'import_state.cc', 'line_reader.cc',
   'local_client.cc', 'operator.cc', 'passwd.cc', 'password_file.cc', 'program.cc',
-  'init.cc', 'remote_node.cc', 'set_up.cc', 'erase.cc', 'send_many.cc', 'recover.cc', 'files.cc',
+  'init.cc', 'node_file.cc',
+  'remote_node.cc', 'set_up.cc', 'erase.cc', 'send_many.cc', 'recover.cc', 'files.cc',
   'private_node.cc', 'service_user.cc', 'sqlite_file.cc', 'token.cc', 'trace.cc',
   'import_users.cc', 'rebalance.cc', 'remove.cc', 'salvage.cc', 'scrub.cc', 'backfill.cc')
 commands_dependencies = [spdlog, auth, mosquitto, sink, salvage, config, bench, dependency('CLI11'),

@@ -24,6 +24,7 @@ REFUSED = (
     ("passwd bob --file of-mosquitto --memory 64", "--memory"),
     ("passwd bob --file of-mosquitto --passes 1", "--passes"),
     *((f"cert --revoke a.pem {other}", "excludes") for other in ("--env Prod", "--days 1", "a")),
+    ("init --add --env Prod a", "excludes"),
     ("import old.conf --config node.toml", "--config"),
     ("import old.conf --from 10", "--from"),
     ("import old.db --config node.toml --out new", "--out"),
@@ -63,7 +64,7 @@ ALWAYS = {
     "": "--version",
     "node": "--config --port --data",
     "cert": "--dir --device",
-    "init": "--dir --env",
+    "init": "--dir --name --passwords --browsers",
     "token": "--role --tenant --topics --expires",
     "import": "--data",
     "ctl": "--json --tenant --address --seconds --qos --retain --yes --rates --ordered --older "
