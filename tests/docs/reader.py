@@ -89,9 +89,10 @@ def file_name(block):
 
 def script_of(block):
     if block.language == "toml":
-        text = block.text.replace("/etc/skald/server", "server").replace("/var/lib/skald", "unused")
-        text = text.replace("/etc/skald/", "certificates/")
-        return f"cat >shown.toml <<'EOF'\n{text}EOF\nskald node --check --config shown.toml"
+        text = block.text.replace("/var/lib/skald", "unused")
+        files = "$([ -d node1 ] && echo node1 || echo certificates)"  # of `init`, or of `cert`
+        return (f"sed s,/etc/skald/,{files}/, >shown.toml <<'EOF'\n{text}EOF\n"
+                "skald node --check --config shown.toml")
     if file_name(block):
         return f"cat >{file_name(block)} <<'EOF'\n{block.text}EOF"
     lines = []
