@@ -45,6 +45,9 @@ namespace skald::balancers {
   X(753, OnePermit, "one node rebuilds at a time", "P13")                                       \
   X(754, RebuildsRare, "a node rebuilds at most once a day", "P13")                             \
   X(755, BadDiskSheds, "a node with a bad disk sends its clients to the others", "P13")         \
+  X(925, AheadNeverAsks, "a node that is ahead of its leader never asks for a permit", "P17")   \
+  X(926, OneCopyAside, "data that is set aside is never replaced", "P17")                       \
+  X(927, AsideNeedsRoom, "an outdated node rebuilds only with room for both copies", "P17")     \
   X(800, AllSupportLevel, "the level is raised only if all nodes support it", "levels")         \
   X(801, SilentMayBeOlder, "the level is not raised while a member is silent", "levels")        \
   X(802, OlderGivesUp, "a release below the level of its cluster ends", "levels")

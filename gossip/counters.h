@@ -17,6 +17,7 @@
 #include <utility>
 
 #include "config/base/ids.h"
+#include "config/base/standing.h"
 
 namespace skald::gossip {
 
@@ -33,6 +34,7 @@ struct Counters {
   std::uint64_t at_start = 0;  ///< the count at process start; 0 if the release has no counters
   std::uint64_t count = 0;
   std::map<NodeId, Seen> seen;
+  Standing standing = Standing::current;  ///< stored, but not sent
 
   bool operator==(const Counters&) const = default;
 
@@ -41,6 +43,12 @@ struct Counters {
     if (seen.size() >= kCountedMax && !seen.contains(node)) return;
     Seen& known = seen[node];
     if (theirs.count > known.count) known = {theirs.count, process};
+  }
+
+  /// Takes over StoredCounters::announced(), but keeps what was learned since it was stored.
+  void follow(Counters announced) {
+    if (announced.standing == standing) announced.seen = std::move(seen);
+    *this = std::move(announced);
   }
 
   /// True if `process` of `node` runs on an outdated data directory. That is the case if it started
@@ -60,15 +68,21 @@ class StoredCounters {
   }
 
   const Counters& get() const { return stored_; }
-  /// Saves `known`, the current counters, through `write` if they differ from the stored ones.
-  /// First increments `known.count` if `has_lease` is set and an increment is due. Returns true if
-  /// an increment was saved; announce it then. Call it several times a second. `write` must sync,
-  /// and return false on failure.
-  bool keep(Counters known, std::uint64_t now_us, bool has_lease,
+  /// The counters to announce. A node that is apart has none. So it is no witness, and the others
+  /// let it gossip, which it needs for its permit and its problem.
+  Counters announced() const {
+    return standing_ == Standing::current ? stored_ : Counters{0, 0, {}, standing_};
+  }
+  /// Saves `known`, the current counters, and `standing` through `write` if they differ from the
+  /// stored ones. First increments the count if `has_lease` is set and an increment is due. Returns
+  /// true if announced() has news; announce it then. Call it several times a second. `write` must
+  /// sync, and return false on failure.
+  bool keep(Counters known, Standing standing, std::uint64_t now_us, bool has_lease,
             const std::function<bool(const Counters&)>& write);
 
  private:
   Counters stored_;
+  Standing standing_ = stored_.standing;
   std::uint64_t count_at_us_ = 0;
   std::uint64_t retry_at_us_ = 0;  // when to retry a failed write
 };

@@ -59,6 +59,7 @@ class ClusterActor final : public Pinned, private cluster::Environment {
   }
   std::uint32_t level() const override { return node_.level; }
   host::DiskHealth disk_health() const override { return node_.disk.get(); }
+  host::DiskRoom disk_room() const override { return node_.disk_room(); }
   std::uint64_t writing_us() const override {
     return node_.log_stats.busy_us() / Clock::time_scale();
   }

@@ -1,11 +1,10 @@
 #include "actors/cluster/membership.h"
 
-#include <cstdlib>
+#include <array>
 #include <sstream>
 
 #include "actors/process/entropy.h"
 #include "actors/process/log.h"
-#include "actors/process/logging.h"
 #include "actors/store/holdings.h"
 #include "config/base/release.h"
 #include "config/endpoint.h"
@@ -16,10 +15,8 @@ namespace skald::actors {
 namespace {
 
 // The COUNTERS file begins with the line "skald-counters STATE COUNT", followed by a line "NODE
-// COUNT PROCESS" for each other node. Numbers are hexadecimal. These constants are the possible
-// values of STATE.
-constexpr const char* kCurrent = "current";
-constexpr const char* kOutdated = "outdated";
+// COUNT PROCESS" for each other node. Numbers are hexadecimal. STATE names the Standing.
+constexpr std::array<std::string_view, 3> kStandings = {"current", "outdated", "ahead"};
 
 /// Parses one node per line: its number, its endpoint or "-", and its name.
 std::vector<landscape::KnownNode> nodes_of(const std::vector<std::string>& lines) {
@@ -89,52 +86,43 @@ Status Membership::read_counters(const std::vector<landscape::KnownNode>& remove
   std::string title, state;
   gossip::Counters found;
   if (!(words >> title >> state >> std::hex >> found.count)) found.count = 1;
-  if (state == kOutdated) return outdated("this was detected at an earlier start");
+  for (const Standing standing : {Standing::outdated, Standing::ahead}) {
+    if (state != kStandings[static_cast<std::size_t>(standing)]) continue;
+    found.standing = standing;
+    node_.disk.note(Finding{standing, "this was detected at an earlier start"});
+  }
   NodeId node;
   for (gossip::Counters::Seen seen; words >> node.value >> seen.count >> seen.process;) {
     found.seen[node] = seen;
   }
   for (const landscape::KnownNode& one : removed) found.seen.erase(one.node);
   counters_.emplace(found);
-  node_.counters.change([this](gossip::Counters& counters) { counters = counters_->get(); });
+  node_.counters.change([this](gossip::Counters& counters) { counters = counters_->announced(); });
   return {};
 }
 
 void Membership::watch_counters() {
   if (!counters_) return;
-  if (const std::string proof = node_.counters.outdated(); !proof.empty()) {
-    write_counters(counters_->get(),
-                   // Record on disk that the directory is outdated. After a restart, the peers that
-                   // could detect this may be gone.
-                   kOutdated);
-    log_critical("{}", outdated(proof).message);
-    write_last_lines();
-    std::_Exit(1);  // exit at once, because replicas would still vote during an orderly stop
-  }
-  const auto write = [this](const gossip::Counters& next) {
-    return write_counters(next, kCurrent);
-  };
-  if (!counters_->keep(node_.counters.get(), Clock::cluster_us(), node_.has_lease(), write)) return;
-  node_.counters.change([this](gossip::Counters& told) { told.count = counters_->get().count; });
+  if (std::string proof = node_.counters.take_outdated(); !proof.empty())
+    node_.disk.note(Finding{Standing::outdated, std::move(proof)});
+  if (!counters_->keep(node_.counters.get(), node_.disk.get().rollback.standing,
+                       Clock::cluster_us(), node_.has_lease(),
+                       std::bind_front(&Membership::write_counters, this)))
+    return;
+  node_.counters.change([this](gossip::Counters& told) { told.follow(counters_->announced()); });
   node_.network->counted();
 }
 
-bool Membership::write_counters(const gossip::Counters& counters, const char* state) {
-  std::string text = fmt::format("skald-counters {} {:x}\n", state, counters.count);
+bool Membership::write_counters(const gossip::Counters& counters) {
+  std::string text =
+      fmt::format("skald-counters {} {:x}\n",
+                  kStandings[static_cast<std::size_t>(counters.standing)], counters.count);
   for (const auto& [node, seen] : counters.seen) {
     text += fmt::format("{:016x} {:x} {:016x}\n", node.value, seen.count, seen.process);
   }
   const Status stored = data_.write_counters(std::move(text));
   if (!stored) log_warning("{}; trying again in a minute", stored.error().message);
   return stored.ok();
-}
-
-Error Membership::outdated(const std::string& proof) const {
-  return Error{
-      node_.options.node.data_dir + " is an outdated data directory: " + proof +
-      ". If this node voted, the cluster could lose acknowledged messages. Choices: start it with "
-      "its newest directory, or with an empty one to get copies from the other nodes. If you "
-      "rolled all nodes back on purpose, stop them and delete the file COUNTERS on each"};
 }
 
 }  // namespace skald::actors

@@ -25,15 +25,12 @@ class Membership {
   Result<cluster::Start> read();
   /// Stores the members and the removed nodes. Fails only if a removal cannot be stored.
   Status keep(const cluster::Changes& news);
-  /// Saves the counters to disk when they are due, and ends the process if they show that the data
-  /// directory is outdated. Call it several times a second. An outdated directory is not deleted:
-  /// if several nodes were rolled back, it may be the best copy left.
+  /// Saves the counters and the Standing when they are due. Call it several times a second.
   void watch_counters();
 
  private:
   Status read_counters(const std::vector<landscape::KnownNode>& removed);
-  bool write_counters(const gossip::Counters& counters, const char* state);
-  Error outdated(const std::string& proof) const;
+  bool write_counters(const gossip::Counters& counters);
 
   NodeState& node_;
   store::DataDirectory& data_;

@@ -12,7 +12,9 @@ problem::Readings::Disk disk_of(const NodeState& node) {
           std::accumulate(log.syncs.begin(), log.syncs.end(), std::uint64_t{0}),
           log.sync_us / 1000,
           health.damage,
-          health.loss};
+          health.loss,
+          health.rollback,
+          health.set_aside_bytes};
 }
 
 std::string trouble_of(const admin::SinkInfo& sink) {

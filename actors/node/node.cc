@@ -173,7 +173,6 @@ class Node {
   bool starts_again() const { return starts_again_; }
   const std::optional<NodeDirectory::Permit>& permit() const { return permit_; }
   Error with_choices(Error error) const { return data_.with_choices(std::move(error)); }
-  std::string damage() const { return state_.disk.get().damage; }
   bool has_threads() const { return network_ || log_writer_; }
 
   const char* why_begin_anew() const { return lifecycle_->why_begin_anew(); }
@@ -337,7 +336,8 @@ class Node {
          .disk_fails = (log_writer_ && log_writer_->failing()) || state_.stores_failing > 0,
          .disk_is_low = disk_watch_.is_low(state_.options.node, files_.free_bytes()),
          .quorums_stay = state_.margin >= 0,
-         .is_damaged = state_.disk.get().is_damaged()});
+         .is_damaged = state_.disk.get().is_damaged(),
+         .is_apart = state_.disk.get().is_apart()});
     for (const Notice& notice : lifecycle_->take_notices()) log_notice(notice);
     state_.lifecycle = lifecycle_->state();
     for (const Notice& notice : state_.budgets.measure(
@@ -357,12 +357,12 @@ class Node {
       case node::Step::empty_directory:
         return empty_directory();
       case node::Step::rebuild:
-        permit_ = {state_.options.node.data_dir, lifecycle_->successor(), lifecycle_->cluster(),
-                   state_.clock.now_ms()};
+        permit_ = data_.permit(lifecycle_->successor(), lifecycle_->cluster());
         starts_again_ = true;
-        return Error{
-            "the cluster can do without this damaged node: it empties its data directory, and gets "
-            "new copies"};
+        return Error{std::string("the cluster can do without this ") +
+                     (permit_->sets_aside ? "outdated node: it sets its data aside"
+                                          : "damaged node: it empties its data directory") +
+                     ", and gets new copies"};
       case node::Step::give_up:
         if (!network_) return store::damage(state_.disk.get().damage);
         return Error{state_.waits_for.get()};
@@ -730,7 +730,7 @@ int run_node(const config::Loaded& config, const Reload& reload, WatchedFiles& f
     }
     if (outcome) break;
     if (!permit) continue;
-    occasion = " with an empty data directory, because of " + node->damage();
+    occasion = " with an empty data directory, because of " + permit->cause;
     node.reset();
     // Like a new process, it reads its files. Those of its start may have wider rights.
     Result<config::Loaded> read = reload();

@@ -30,10 +30,10 @@ class SharedCounters {
     proof_ = std::move(proof);
   }
   /// Returns the reason why this node's data directory is outdated, or an empty string if none is
-  /// known.
-  std::string outdated() const {
+  /// new.
+  std::string take_outdated() {
     const std::lock_guard lock(mutex_);
-    return proof_;
+    return std::exchange(proof_, {});
   }
 
   /// Passes the latest gossip::Verdict::clones on, once.

@@ -21,6 +21,9 @@ class SharedDiskHealth {
   void note(const Status& soundness) {
     if (!soundness) with([&soundness](host::DiskHealth& health) { health.note(soundness); });
   }
+  void note(const Finding& found) {
+    with([&found](host::DiskHealth& health) { health.note(found); });
+  }
 
  private:
   mutable std::mutex mutex_;

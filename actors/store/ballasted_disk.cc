@@ -32,7 +32,8 @@ void BallastedDisk::begin(std::string directory, std::uint64_t reserve_bytes) {
 
 void BallastedDisk::measure_used() {
   changed_ = 0;
-  used_ = size_of_tree(directory_ + "/log") + size_of_tree(directory_ + "/stores");
+  used_ = store::size_of_tree(*this, directory_ + "/log") +
+          store::size_of_tree(*this, directory_ + "/stores");
 }
 
 void BallastedDisk::look() {
@@ -63,17 +64,6 @@ host::DiskRoom BallastedDisk::room() const {
           .used = used_,
           .ballast = ballast_,
           .backlog = static_cast<std::uint64_t>(std::max<std::int64_t>(backlog_, temporary_))};
-}
-
-std::uint64_t BallastedDisk::size_of_tree(const std::string& path) {
-  struct stat info {};
-  if (::stat(path.c_str(), &info) < 0) return 0;
-  if (!S_ISDIR(info.st_mode)) return static_cast<std::uint64_t>(info.st_size);
-  std::vector<std::string> names;
-  list(path, names);
-  std::uint64_t bytes = 0;
-  for (const std::string& name : names) bytes += size_of_tree(path + "/" + name);
-  return bytes;
 }
 
 /// Counts only allocated blocks, because a copy of the directory may have made the file sparse.

@@ -48,7 +48,6 @@ class BallastedDisk final : public NodeFiles {
   void resize(std::uint64_t bytes);
   void measure_ballast();
   void measure_used();
-  std::uint64_t size_of_tree(const std::string& path);
 
   std::string directory_;
   std::string path_;  // of the ballast

@@ -6,6 +6,7 @@
 #include "actors/process/entropy.h"
 #include "actors/process/log.h"
 #include "config/keys.h"
+#include "kv/store/files.h"
 
 namespace skald::actors {
 
@@ -37,10 +38,22 @@ Status NodeDirectory::open() {
   return {};
 }
 
+void NodeDirectory::look_at_rollback(const host::DiskHealth& health) {
+  const Finding& found = health.rollback;
+  if (std::exchange(logged_, found.standing) != found.standing && health.is_apart())
+    log_error("{} {}", config::escaped(path()), config::escaped(found.describe()));
+  const std::string aside = path() + store::kSetAside;
+  if (files_.exists(aside) == health.set_aside_bytes.has_value()) return;
+  std::optional<std::uint64_t> bytes;
+  if (!health.set_aside_bytes) bytes = store::size_of_tree(files_, aside);
+  node_.disk.with([bytes](host::DiskHealth& shared) { shared.set_aside_bytes = bytes; });
+}
+
 void NodeDirectory::look() {
   if (!directory_) return;
   if (node_.state().has_epoch()) scrubber_.look(*directory_, node_.clock.now_ms());
   const host::DiskHealth health = node_.disk.get();
+  look_at_rollback(health);
   if (!health.is_damaged() || std::exchange(has_logged_, true)) return;
   log_error(
       "{}. {}", config::escaped(health.damage),
@@ -61,10 +74,22 @@ Error NodeDirectory::with_choices(Error error) const {
   return error;
 }
 
+NodeDirectory::Permit NodeDirectory::permit(NodeId successor, ClusterId cluster) const {
+  const host::DiskHealth health = node_.disk.get();
+  return {path(),
+          successor,
+          cluster,
+          node_.clock.now_ms(),
+          health.is_apart(),
+          health.is_apart() ? "outdated data, which is now in " + path() + store::kSetAside
+                            : health.damage};
+}
+
 Status NodeDirectory::rebuild(const Permit& permit) {
   store::PosixFileSystem files;
   const auto directory = store::DataDirectory::open_damaged(files, permit.path, permit.successor);
   if (!directory) return directory.error();
+  if (Status moved = permit.sets_aside ? (*directory)->set_aside() : Status(); !moved) return moved;
   return (*directory)->rebuild(permit.successor, permit.cluster, permit.now_ms);
 }
 

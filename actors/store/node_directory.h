@@ -28,7 +28,8 @@ class NodeDirectory {
   store::DataDirectory* operator->() const { return directory_.get(); }
   const stores::Inspection& inspection() const { return inspection_; }
 
-  /// Logs new damage, and starts a scrub that is due. Call it five times a second.
+  /// Logs new damage or a rollback, measures the data that is set aside, and starts a scrub that is
+  /// due. Call it five times a second.
   void look();
   /// Adds the operator's choices to an error that is damage.
   Error with_choices(Error error) const;
@@ -39,13 +40,17 @@ class NodeDirectory {
     NodeId successor;
     ClusterId cluster;
     std::uint64_t now_ms = 0;
+    bool sets_aside = false;
+    std::string cause;  ///< for the journal
   };
+  Permit permit(NodeId successor, ClusterId cluster) const;
   static Status rebuild(const Permit& permit);
 
  private:
   const std::string& path() const { return node_.options.node.data_dir; }
   bool heals() const { return node_.options.cluster.port != 0 && !directory_->members().empty(); }
   Status inspect();
+  void look_at_rollback(const host::DiskHealth& health);
 
   NodeState& node_;
   store::FileSystem& files_;
@@ -54,6 +59,7 @@ class NodeDirectory {
   std::unique_ptr<store::DataDirectory> directory_;
   Scrubber scrubber_{node_.disk};
   bool has_logged_ = false;
+  Standing logged_ = Standing::current;
 };
 
 }  // namespace skald::actors

@@ -300,7 +300,6 @@ void StoreActor::use_disks(stores::Ready& ready) {
 }
 
 void StoreActor::log(const Notice& notice) {
-  if (notice.level == Notice::Level::outdated) return node_.counters.set_outdated(notice.text);
   log_notice(notice);
   if (notice.level == Notice::Level::fatal) write_last_lines();
   SKALD_ASSERT(notice.level != Notice::Level::fatal);
@@ -308,6 +307,7 @@ void StoreActor::log(const Notice& notice) {
 
 void StoreActor::tell_node(stores::Ready& ready) {
   node_.disk.note(ready.soundness);
+  for (const Finding& found : ready.findings) node_.disk.note(found);
   if (ready.failing && std::exchange(is_failing_, *ready.failing) != *ready.failing) {
     is_failing_ ? ++node_.stores_failing : --node_.stores_failing;
   }

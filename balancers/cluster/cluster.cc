@@ -59,10 +59,7 @@ void Cluster::tick() {
       if (status_.cluster || std::ranges::count(self_.seeds, self_.endpoint) > 0) break;
       if (environment_.is_own(seed)) self_.endpoint = seed;
     }
-    ready_.bootstrap = {.self = self_,
-                        .started_us = started_us_,
-                        .now_us = now_us,
-                        .peers = {}};
+    ready_.bootstrap = {.self = self_, .started_us = started_us_, .now_us = now_us, .peers = {}};
     for (const auto& [node, peer] : peers_.all()) ready_.bootstrap->peers.push_back(peer);
   }
   if (has_news_ || now_us - introduced_us_ >= timing::kIntroduceUs) introduce();
@@ -76,8 +73,14 @@ void Cluster::tick() {
   follow_settings();
   watch_disks();
   if (!serves_ && !scrubs_.own().damage.empty()) {
-    if (!status_.successor)
-      wait_for("this node is damaged, and waits to be rebuilt: " + rebuilds_.obstacle());
+    const Finding rollback = environment_.disk_health().rollback;
+    if (rollback.standing == Standing::ahead) {
+      wait_for(options_.node.data_dir + " " + rollback.describe());
+    } else if (!status_.successor) {
+      wait_for(std::string("this node is ") +
+               (rollback.standing == Standing::outdated ? "outdated" : "damaged") +
+               ", and waits to be rebuilt: " + rebuilds_.obstacle());
+    }
   } else if (is_starting()) {
     wait_for(missing());
   }

@@ -19,6 +19,7 @@
 #include "gossip/gossip.h"
 #include "gossip/node_time.h"
 #include "kv/host/disk_health.h"
+#include "kv/host/disk_room.h"
 #include "kv/landscape/node_status.h"
 
 namespace skald::cluster {
@@ -62,6 +63,7 @@ class Environment {
   /// The highest data format version (level) of any range that this node's stores know.
   virtual std::uint32_t level() const = 0;
   virtual host::DiskHealth disk_health() const { return {}; }
+  virtual host::DiskRoom disk_room() const { return {}; }
   /// The duration so far of the log's present write.
   virtual std::uint64_t writing_us() const { return 0; }
   /// An id that no node has ever had.

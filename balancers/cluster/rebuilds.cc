@@ -13,7 +13,11 @@ using balancers::Guard;
 
 void Rebuilds::tick() {
   if (states_.controls.are_settings_current()) scrubs_.own().permitted = permit().to;
-  if (!scrubs_.own().damage.empty()) {
+  if (states_.environment.disk_health().rollback.standing == Standing::ahead &&
+      SKALD_GUARD(Guard::kAheadNeverAsks)) {
+    is_permitted_ = false;
+    obstacle_.clear();
+  } else if (!scrubs_.own().damage.empty()) {
     if (!successor_) successor_ = states_.environment.new_node_id();
     obstacle_ = ask();
     is_permitted_ |= obstacle_.empty();
@@ -86,7 +90,25 @@ std::string Rebuilds::own_obstacle() const {
     if (states_.entry_of(node, kDiskKey).empty())
       return states_.peers.find(node).name + " does not scrub; it may have an older release";
   }
-  return {};
+  return states_.environment.disk_health().is_apart() ? why_not_aside() : "";
+}
+
+/// An outdated node keeps its data, because no rule can know every rollback. It keeps one copy.
+std::string Rebuilds::why_not_aside() const {
+  if (states_.environment.disk_health().set_aside_bytes && SKALD_GUARD(Guard::kOneCopyAside))
+    return "the folder `outdated` in its data directory holds earlier data; delete or move that";
+  const host::DiskRoom room = states_.environment.disk_room();
+  std::uint64_t needed = room.reserve;
+  for (const StoreKind store : kStoreKinds) {
+    for (const auto& [id, range] : states_.landscapes.ranges(store)) {
+      const landscape::RangeView* const view = states_.landscapes.landscape(store).view(id);
+      if (view != nullptr && range.on(store_of(states_.self)) != nullptr)
+        needed += view->weight.size.disk;
+    }
+  }
+  if (room.free >= needed || !SKALD_GUARD(Guard::kAsideNeedsRoom)) return {};
+  return "its disk has no room for new copies beside the outdated ones; free some space, or stop "
+         "it and empty its data directory";
 }
 
 /// Returns the obstacle.

@@ -1,4 +1,4 @@
-// Decides when a damaged node may empty its directory, and come back under a new id
+// Decides when a damaged or outdated node may empty its directory, and come back under a new id
 // (docs/internals/damage.md).
 //
 // The node orders a scrub. Once that has shown that the cluster can do without it, the leader of
@@ -43,6 +43,7 @@ class Rebuilds {
   void grant();
   std::string ask();
   std::string own_obstacle() const;
+  std::string why_not_aside() const;
   std::string why_needed(NodeId node, std::uint64_t scrub_ms) const;
   std::string why_needed(NodeId node, std::uint64_t scrub_ms, StoreKind store,
                          const range::Descriptor& range) const;

@@ -22,8 +22,10 @@ void Scrubs::hear() {
     health.ask(report->order);
     reports_[node] = std::move(*report);
   }
-  own() = {health.damage, health.order, health.verified_ms, health.percent,
-           states_.landscapes.stores_run()};
+  // The others count on a node that is apart no more than on one whose log is damaged.
+  own() = {health.is_apart() ? "its directory " + health.rollback.describe() : health.damage,
+           health.order, health.verified_ms, health.percent,
+           states_.landscapes.stores_run() && !health.is_apart()};
 }
 
 void Scrubs::tell() {

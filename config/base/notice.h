@@ -12,8 +12,7 @@ struct Notice {
     warning,
     error,
     critical,
-    fatal,     ///< the process must end
-    outdated,  ///< the data directory is an old copy: the node must not go on with it
+    fatal,  ///< the process must end
   };
 
   Level level = Level::info;

@@ -12,7 +12,10 @@ namespace skald::problem {
 enum class Kind : std::uint8_t {
   // nodes and their disks
   disk_damaged,
+  directory_ahead,
+  directory_outdated,
   rebuild_waits,
+  data_set_aside,
   data_lost,
   salvage_unconfirmed,
   clock_wrong,

@@ -1,4 +1,4 @@
-// The damage that a node has found in its files, and the schedule of its scrubs.
+// The damage or rollback that a node has found in its files, and the schedule of its scrubs.
 //
 // A plain value, one for each node. Its stores, its log and its scrub report here. Times are node
 // time.
@@ -10,6 +10,7 @@
 #include <string>
 
 #include "config/base/result.h"
+#include "config/base/standing.h"
 #include "kv/timing.h"
 
 namespace skald::host {
@@ -28,8 +29,19 @@ struct DiskHealth {
   ScrubOrder order{};             ///< the newest one of the cluster
   std::uint64_t verified_ms = 0;  ///< the beginning of the last pass that found all files sound
   std::uint32_t percent = 0;      ///< of the pass that is under way
+  Finding rollback{};
+  /// The size of the data that a rebuild has set aside, until an operator deletes that.
+  std::optional<std::uint64_t> set_aside_bytes{};
 
   bool is_damaged() const { return !damage.empty(); }
+  bool is_apart() const { return rollback.standing != Standing::current; }
+  /// A directory that is ahead stays so, even if it is outdated, too. `current` reports an
+  /// operator's `recover`, by which the cluster goes on with this directory.
+  void note(const Finding& found) {
+    if (found.standing == Standing::current ? rollback.standing == Standing::ahead
+                                            : found.standing > rollback.standing)
+      rollback = found;
+  }
   void note(const Status& soundness) {
     if (!soundness && soundness.error().is_damage && !is_damaged())
       damage = soundness.error().message;

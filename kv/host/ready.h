@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "config/base/notice.h"
+#include "config/base/standing.h"
 #include "kv/landscape/landscape.h"
 #include "kv/range/load.h"
 #include "kv/range/store_host.h"
@@ -100,8 +101,9 @@ struct Ready {
   std::uint64_t round_within_us = 0;  ///< if not 0, the next round must come within this time
 
   std::vector<Notice> notices;
-  Status soundness;             ///< for DiskHealth::note()
-  std::optional<bool> failing;  ///< true: writes have begun to fail; false: they work again
+  Status soundness;               ///< for DiskHealth::note()
+  std::vector<Finding> findings;  ///< likewise
+  std::optional<bool> failing;    ///< true: writes have begun to fail; false: they work again
   std::optional<Announcement> announcement;  ///< to be sent to the stores of all nodes
   /// Set once when the store becomes ready to serve, and once more after each Store::start_again().
   std::optional<Started> started;

@@ -138,6 +138,7 @@ void Store::watch_health() {
   if (options_.alone) return;
   const DiskHealth health = environment_.disk_health();
   order_ = health.order;
+  is_apart_ = health.is_apart() && SKALD_GUARD(Guard::kApartIsDeaf);
   if (health.is_damaged()) condition_ = std::max(condition_, landscape::Condition::damaged);
   if (host_ && condition_ != landscape::Condition::sound) {
     wake();
@@ -212,7 +213,8 @@ void Store::finish_tick() {
     const bool has_caught_up = !is_log_only() && catch_up_.step(*host_, placement_.known(), read);
     if (auto news = placement_.announce(now_ms_, has_caught_up)) {
       news->says.logged_mib_per_s = maintenance_.logged_mib_per_s(now_ms_);
-      news->says.condition = condition_;
+      news->says.condition =
+          is_apart_ ? std::max(condition_, landscape::Condition::damaged) : condition_;
       digests_.add_to(news->says, replicas());
       ready_.announcement = std::move(news);
     }
@@ -220,6 +222,12 @@ void Store::finish_tick() {
     if (options_.host.range.raft.thrifty) defer_alike(*host_);
   }
   application_.on_tick();
+}
+
+Status Store::recover(RangeId range) {
+  const Status done = host_->recover(range);
+  if (done) ready_.findings.push_back({Standing::current});
+  return done;
 }
 
 void Store::hand_over() {
@@ -323,6 +331,8 @@ void Store::answer(std::uint64_t id, NodeId from, range::Reply reply) {
 // -- other nodes ----------------------------------------------------------------------------------
 
 void Store::hear(NodeId from, wire::StoreFrame frame) {
+  // Do not wait for the next tick, because the other nodes accept an outdated node at once.
+  if (environment_.disk_health().is_apart() && SKALD_GUARD(Guard::kApartIsDeaf)) return;
   if (const auto* other = std::get_if<wire::Other>(&frame)) {
     return application_.hear(from, other->bytes);
   }
@@ -585,7 +595,7 @@ void Store::take(range::HostReady& from) {
   const std::uint64_t lease_left_us =
       serve_until_us_ == 0 ? ~0ULL : serve_until_us_ - std::min(serve_until_us_, now_ms_ * 1000);
   for (range::Packet& packet : from.packets) {
-    ready_.frames.push_back(idle_.frame_for(std::move(packet), lease_left_us));
+    if (!is_apart_) ready_.frames.push_back(idle_.frame_for(std::move(packet), lease_left_us));
   }
   if (!is_log_only() && fail(write(from))) return;
   const std::size_t bytes = has_log ? maintenance_.logged(from.log, now_ms_) : 0;
@@ -652,7 +662,11 @@ void Store::note_event(const range::HostReady::Event& event) {
     const std::string text = range() + " of store " + options_.name + " lacks entry " +
                              std::to_string(event.event.index) +
                              ", which this node has acknowledged";
-    ready_.notices.push_back({Notice::Level::outdated, text});
+    ready_.findings.push_back({Standing::outdated, text});
+  } else if (event.event.kind == raft::Event::Kind::kAhead) {
+    const std::string text = range() + " of store " + options_.name + " has committed entry " +
+                             std::to_string(event.event.index) + ", which its leader lacks";
+    ready_.findings.push_back({Standing::ahead, text});
   } else if (event.event.kind == raft::Event::Kind::kPreCampaign) {
     campaigning_.insert(event.range);
   } else if (event.event.kind == raft::Event::Kind::kBecameFollower) {

@@ -70,6 +70,8 @@ class Store {
   void begin_tick();
   void tick();
   void hand_over();
+  /// See range::StoreHost::recover(). Requires: host().
+  Status recover(RangeId range);
   /// Works on an order of rewrite.h. Returns the newest one that it has carried out.
   std::uint64_t rewrite(std::uint64_t number) {
     if (options_.in_memory) return number;
@@ -228,6 +230,7 @@ class Store {
   std::uint64_t elections_ = 0;
   bool is_reopening_ = false;
   bool is_ticking_ = false;  // between tick() and finish_tick()
+  bool is_apart_ = false;    // see Standing
   bool has_started_ = false;
   bool founds_ = false;  // open() has created the first ranges, and they have not started yet
 };

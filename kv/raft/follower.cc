@@ -6,6 +6,11 @@
 #include "kv/raft/raft.h"
 
 namespace skald::raft {
+namespace {
+
+constexpr std::size_t kTermStartsMax = 32;
+
+}  // namespace
 
 /// Called for each message from this term's leader. Returns false if this replica leads the term
 /// itself.
@@ -39,12 +44,52 @@ bool Raft::well_formed(const Message& message, const Append& append) const {
   return true;
 }
 
+/// True if a log with this entry cannot hold all our committed entries. Terms never fall within a
+/// log, so this also judges entries that we have compacted, or have not committed.
+bool Raft::contradicts_commit(Index index, Term term) const {
+  const Index known = std::clamp(index, std::min(log_.first_index() - 1, commit_), commit_);
+  const Term ours = *log_.term(known);
+  return ((index <= known && term > ours) || (index >= known && term < ours)) &&
+         SKALD_GUARD(Guard::kCommitsCompared);
+}
+
+/// The first index at which the leader lacks an entry that we have committed; 0 if none is shown.
+/// Voters that were rolled back may use a term twice, so the contents count, too.
+Index Raft::first_contradiction(const Append& append) const {
+  if (contradicts_commit(append.prev_index, append.prev_term))
+    return std::min(append.prev_index, commit_);
+  const auto bytes = [](const Entry& one) { return one.data ? std::string_view(*one.data) : ""; };
+  for (const Entry& entry : append.entries) {
+    if (entry.index > commit_) break;
+    if (contradicts_commit(entry.index, entry.term)) return entry.index;
+    const Fetch ours = log_.entries(entry.index, entry.index + 1, 0);
+    if (ours.status == Fetch::Status::kOk && bytes(ours.entries.front()) != bytes(entry) &&
+        SKALD_GUARD(Guard::kCommitsCompared))
+      return entry.index;
+  }
+  return 0;
+}
+
+/// Every leader has all committed entries (5.4.3), unless a quorum was reset to older disks. Then
+/// this replica may be the last one with acknowledged data, so it keeps what it has.
+void Raft::stop_ahead(ReplicaId leader, Index index) {
+  become_follower(term_, {});
+  event(Event::Kind::kAhead, index, leader);
+  is_ahead_ = true;
+}
+
 void Raft::on_append(const Message& message, const Append& append) {
   if (!well_formed(message, append)) {
     violation(message.from);
     return;
   }
   if (!follow(message.from)) return;
+  if (const Index at = matched_ < commit_ && !needs_snapshot_ ? first_contradiction(append) : 0) {
+    // A crash may have cost us a term in which we applied entries. Until the leaders of earlier
+    // terms have stepped down, only an entry that the leader has committed is proof.
+    if (at <= append.commit || ticks_ > 4 * options_.election_ticks) stop_ahead(message.from, at);
+    return;
+  }
   if (needs_snapshot_ && SKALD_GUARD(Guard::kNoStateNoAck)) {
     return send(message.from, AppendResponse{.rejected = true,
                                              .rejected_index = append.prev_index,
@@ -53,9 +98,11 @@ void Raft::on_append(const Message& message, const Append& append) {
                                              .needs_snapshot = true});
   }
   if (append.prev_index < commit_) {
-    // The append starts below our commit index. Ack that index, because committed entries match the
-    // leader's log (5.4.3).
-    matched_ = std::max(matched_, commit_);
+    // The append starts below our commit index. Ack only as far as it has been compared, unless the
+    // leader has written the rest itself.
+    const bool is_own = append.prev_term == message.term || !SKALD_GUARD(Guard::kCommitsCompared);
+    const Index compared = is_own ? commit_ : append.prev_index + append.entries.size();
+    matched_ = std::max(matched_, std::min(compared, commit_));
     ack_owed_ = true;
     return;
   }
@@ -146,11 +193,13 @@ void Raft::on_install_snapshot(const Message& message, const InstallSnapshot& in
     return;
   }
   if (!follow(message.from)) return;
+  if (!needs_snapshot_ && contradicts_commit(meta.index, meta.term))
+    return stop_ahead(message.from, std::min(meta.index, commit_));
   if (needs_snapshot_ && meta.index < commit_) return;  // it may lack entries that we have acked
   ack_owed_ = true;
   const bool has_state = !std::exchange(needs_snapshot_, false);
   if (has_state && meta.index <= commit_ && SKALD_GUARD(Guard::kOldSnapshotIgnored)) {
-    matched_ = std::max(matched_, commit_);
+    matched_ = std::max(matched_, meta.term == message.term ? commit_ : meta.index);
     return;
   }
   matched_ = std::max(matched_, meta.index);
@@ -161,6 +210,7 @@ void Raft::on_install_snapshot(const Message& message, const InstallSnapshot& in
   log_.restore(meta);
   configs_.reset(meta.index, meta.config);
   commit_ = meta.index;
+  remember_terms();
   event(Event::Kind::kSnapshotRestored, meta.index, message.from);
 }
 
@@ -169,9 +219,20 @@ void Raft::commit_to(Index index) {
   SKALD_ASSERT(index <= last_index());
   const bool config_was_open = config_index() > commit_;
   commit_ = index;
+  remember_terms();
   configs_.prune(commit_);
   if (config_was_open && config_index() <= commit_) {
     event(Event::Kind::kConfigCommitted, config_index());
+  }
+}
+
+void Raft::remember_terms() {
+  for (Term known = term_starts_.empty() ? 0 : term_starts_.back().second;
+       known < log_.term(commit_).value_or(0); known = term_starts_.back().second) {
+    Index first = log_.last_not_after(commit_, known);
+    if (*log_.term(first) <= known) ++first;
+    term_starts_.emplace_back(first, *log_.term(first));
+    if (term_starts_.size() > kTermStartsMax) term_starts_.pop_front();
   }
 }
 

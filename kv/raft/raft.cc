@@ -55,6 +55,7 @@ Raft::Raft(const Options& options, const LogView& view, const Restart& restart, 
     index += fetch.entries.size();
   }
   configs_.prune(commit_);
+  remember_terms();
   reset_election_timer();
 }
 
@@ -70,6 +71,7 @@ void Raft::tick(std::uint64_t now) {
 }
 
 void Raft::step(const Message& message) {
+  if (is_ahead_) return;
   if (message.to != id() || message.from == id() || !message.from) {
     violation(message.from);
     return;

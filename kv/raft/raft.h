@@ -121,6 +121,7 @@ class Raft {
   const Config& config() const { return configs_.latest().config; }
   Index config_index() const { return configs_.latest().index; }
   const std::map<ReplicaId, Progress>& progress() const { return progress_; }
+  bool is_ahead() const { return is_ahead_; }  ///< see Event::Kind::kAhead
   ReplicaId transferee() const { return transferee_; }
   std::size_t uncommitted_bytes() const { return uncommitted_bytes_; }
   /// True for a leader that has committed in its own term, so that its commit index is up to date.
@@ -186,6 +187,9 @@ class Raft {
   bool follow(ReplicaId leader);
   void on_append(const Message& message, const Append& append);
   bool well_formed(const Message& message, const Append& append) const;
+  bool contradicts_commit(Index index, Term term) const;
+  Index first_contradiction(const Append& append) const;
+  void stop_ahead(ReplicaId leader, Index index);
   void accept(const Append& append);
   void reject(ReplicaId leader, const Append& append);
   void on_heartbeat(const Message& message, const Heartbeat& heartbeat);
@@ -193,6 +197,7 @@ class Raft {
   void flush_ack();
   void append_entries(std::vector<Entry> entries);
   void commit_to(Index index);
+  void remember_terms();
 
   // replication.cc
   void tick_leader();
@@ -263,6 +268,8 @@ class Raft {
   Index handed_to_apply_ = 0;
   std::size_t applying_bytes_ = 0;
   std::deque<Sized> applying_;
+  /// The first known committed entry of each recent term. They outlive compactions, not restarts.
+  std::deque<std::pair<Index, Term>> term_starts_;
 
   // Followers.
   std::uint32_t leader_silence_ = 0;  ///< ticks since the leader was heard
@@ -271,6 +278,7 @@ class Raft {
   /// durable yet.
   Index matched_ = 0;
   bool ack_owed_ = false;
+  bool is_ahead_ = false;
   Candidacy candidacy_ = Candidacy::normal;
   bool needs_snapshot_ = false;  ///< see Restart::needs_snapshot
   /// The last index acked to the leader. Used to avoid sending the same ack again while a sync is

@@ -20,7 +20,7 @@
 //    core, which either ignores it or answers with a Write that installs it. The sender's shell
 //    calls Raft::snapshot_progress() while bytes flow and Raft::snapshot_finished() at the end;
 //    both reports may be lost.
-//  - `events` are for logs and counters only, except kToldRemoved and kEntriesLost.
+//  - `events` are for logs and counters only, except kToldRemoved, kEntriesLost and kAhead.
 #pragma once
 
 #include <cstdint>
@@ -76,6 +76,9 @@ struct Event {
     kProtocolViolation,  ///< `peer` sent an invalid message, which was ignored
     /// This replica has lost entry `index`, which it once acked to `peer`. It must stop.
     kEntriesLost,
+    /// This replica has committed an entry at `index` that its leader `peer` lacks, so a quorum has
+    /// lost synced writes. From now on it ignores all messages.
+    kAhead,
   };
 
   Kind kind;

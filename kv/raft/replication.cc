@@ -301,6 +301,12 @@ bool Raft::send_append(ReplicaId peer, Progress& progress, bool even_empty) {
 
 void Raft::ask_for_snapshot(ReplicaId peer, Progress& progress) {
   if (!progress.recently_active) return;  // do not send to followers that do not answer
+  // The snapshot would hide that the follower has committed other entries than those that we have
+  // compacted. These probes show it (Raft::on_append()).
+  for (const auto& [index, term] : term_starts_) {
+    if (index > progress.match && SKALD_GUARD(Guard::kTermsOutliveLog))
+      send(peer, Append{index, term, index, {}});
+  }
   progress.become_snapshot();
   pending_.snapshots.push_back({peer, term_});
 }

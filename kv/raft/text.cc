@@ -96,11 +96,12 @@ std::string describe(const Write& write) {
 }
 
 std::string describe(const Event& event) {
-  static constexpr std::array<const char*, 16> kNames = {
-      "became leader",     "pre-campaigns",      "campaigns",          "became follower",
-      "stepped down",      "lost its quorum",    "disk stalled",       "left the group",
-      "transfer started",  "transfer aborted",   "config appended",    "config committed",
-      "snapshot restored", "told it is removed", "protocol violation", "entries lost"};
+  static constexpr std::array<const char*, 17> kNames = {
+      "became leader",      "pre-campaigns",      "campaigns",          "became follower",
+      "stepped down",       "lost its quorum",    "disk stalled",       "left the group",
+      "transfer started",   "transfer aborted",   "config appended",    "config committed",
+      "snapshot restored",  "told it is removed", "protocol violation", "entries lost",
+      "ahead of its leader"};
   std::string out = kNames[static_cast<std::size_t>(event.kind)];
   out += ", t" + text(event.term);
   if (event.index > 0) out += ", index " + text(event.index);

@@ -229,7 +229,7 @@ void StoreHost::discard(RangeId id, ReplicaId to, raft::Term term, const raft::S
   if (range == nullptr || range->id() != to || !range->initialised()) return;
   if (options_.range.serve_lease_us != 0 || range->is_installing() || !range->replayed()) return;
   const raft::Raft& raft = range->raft();
-  if (raft.term() != term || meta.term > term || range->halted()) return;
+  if (raft.term() != term || meta.term > term || range->halted() || raft.is_ahead()) return;
   const bool has_it = meta.index <= raft.commit() || raft.log().matches(meta.index, meta.term);
   if (has_it && SKALD_GUARD(Guard::kDiscardOnlyBehind)) return;
   range->refuse_reads();

@@ -34,6 +34,8 @@ constexpr std::string_view kMember = "member";
 /// Once the CLUSTER file exists, this name is added to the list of databases in the FORMAT file. A
 /// later start can then detect that CLUSTER has been lost.
 constexpr const char* kClusterName = "cluster";
+/// The name of kSetAside until it is complete.
+constexpr const char* kBeingSetAside = "/outdated.part";
 
 /// Adds a last line with the checksum of the text.
 std::string sealed(std::string text) {
@@ -385,6 +387,7 @@ Status DataDirectory::empty(NodeId fresh) {
   }
   for (const std::string& name : names) {
     if (name == "LOCK" || name == "FORMAT" || name == "NODE" || name == "CLUSTER") continue;
+    if (("/" + name).starts_with(kSetAside)) continue;
     if (Status s = remove_all(path_ + "/" + name); !s) return s;
   }
   if (Status s = write_node(fresh); !s) return s;
@@ -400,9 +403,33 @@ Status DataDirectory::empty(NodeId fresh) {
   return ensure_directory(files_, path_ + "/stores");
 }
 
+Status DataDirectory::set_aside() {
+  const std::string part = path_ + kBeingSetAside;
+  const auto move = [&](const std::string& from, const std::string& to) -> Status {
+    if (const int moved = files_.rename(from, to); moved < 0) return io_error(to, "rename", moved);
+    for (const std::string& folder : {directory_of(to), path_}) {
+      if (const int synced = files_.sync_directory(folder); synced < 0)
+        return io_error(folder, "sync directory", synced);
+    }
+    return {};
+  };
+  if (Status s = ensure_directory(files_, part); !s) return s;
+  for (const std::string_view file : kCheckedFiles) {
+    const std::string name = "/" + std::string(file);
+    const Result<std::string> content = read_file(files_, path_ + name);
+    if (Status s = content ? replace_file(files_, part + name, *content) : Status(); !s) return s;
+  }
+  for (const char* name : {"/log", "/stores"}) {
+    if (!files_.exists(path_ + name) || files_.exists(part + name)) continue;
+    if (Status s = move(path_ + name, part + name); !s) return s;
+  }
+  return move(part, path_ + kSetAside);
+}
+
 /// The node's old id must never vote with an empty log. So FORMAT misses the databases until NODE
 /// has the new one.
 Status DataDirectory::rebuild(NodeId fresh, ClusterId cluster, std::uint64_t now_ms) {
+  if (Status s = files_.exists(path_ + kBeingSetAside) ? set_aside() : Status(); !s) return s;
   for (const char* name : {"/log.synced", "/log", "/stores", "/COUNTERS"}) {
     if (Status s = files_.exists(path_ + name) ? remove_all(path_ + name) : Status(); !s) return s;
     if (const int synced = files_.sync_directory(path_); synced < 0)

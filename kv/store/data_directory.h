@@ -12,6 +12,7 @@
 //   BALLAST           holds free space for a full disk (actors/store/ballasted_disk.h)
 //   log/              the Raft log of all ranges (disk_log_store.h), with log.synced beside it
 //   stores/<name>/    the data of one store (data_store.h)
+//   outdated/         the former contents of an outdated directory, until an operator deletes them
 //
 // Opening fails if a later release wrote the directory, if a file is missing, or if data is
 // damaged. The error names the file.
@@ -36,6 +37,8 @@
 #include "kv/store/inventory.h"
 
 namespace skald::store {
+
+inline constexpr char kSetAside[] = "/outdated";
 
 class DataDirectory {
  public:
@@ -87,6 +90,10 @@ class DataDirectory {
   /// The same for a damaged directory, which stays in `cluster`, and so never founds one. If this
   /// is interrupted, the directory is still found damaged.
   Status rebuild(NodeId fresh, ClusterId cluster, std::uint64_t now_ms);
+  /// Before rebuild(): moves the data into the folder kSetAside, which is then a data directory
+  /// itself. It lies inside, because this one may be a mount point. Fails if the folder has
+  /// contents. If this is interrupted, the next set_aside() or rebuild() finishes it.
+  Status set_aside();
   /// The node time of the last rebuild(); 0 if none is known.
   std::uint64_t rebuilt_ms();
 

@@ -23,6 +23,15 @@ Error read_error(const std::string& path, std::int64_t code) {
           means_damage(code)};
 }
 
+std::uint64_t size_of_tree(FileSystem& files, const std::string& path) {
+  std::vector<std::string> names;
+  if (files.list(path, names) < 0)
+    return static_cast<std::uint64_t>(std::max<std::int64_t>(files.size(path), 0));
+  std::uint64_t bytes = 0;
+  for (const std::string& name : names) bytes += size_of_tree(files, path + "/" + name);
+  return bytes;
+}
+
 std::uint64_t number_in(std::string_view name) {
   std::uint64_t n = 0;
   std::from_chars(name.data(), name.data() + name.size(), n);

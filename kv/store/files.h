@@ -37,6 +37,9 @@ int write_fully(FileSystem& files, int file, std::string_view data);
 /// Reads a file that must exist.
 Result<std::string> read_file(FileSystem& files, const std::string& path);
 
+/// The bytes of a file, or of all files below a directory; 0 if there is none.
+std::uint64_t size_of_tree(FileSystem& files, const std::string& path);
+
 /// The number with which a file's name begins; 0 if there is none.
 std::uint64_t number_in(std::string_view name);
 

@@ -13,6 +13,7 @@ namespace skald::node {
   X(485, UnreadyWithoutLease, "a node without a lease is not ready", "readiness")             \
   X(486, UnreadyWithoutLeaders, "nor is one whose inbox ranges have no leaders", "readiness") \
   X(487, LostLogNeverVotes, "a node whose log is damaged opens no store", "P13")              \
+  X(924, ApartNeverServes, "a node that is outdated or ahead does not serve", "P17")          \
   X(491, SetClockRemembered, "a start allows for a wall clock that was set ahead", "I1")      \
   X(492, LateInDoubt, "a start never takes a time beyond the wall clock", "I1")
 

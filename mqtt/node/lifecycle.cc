@@ -59,6 +59,7 @@ std::optional<Step> Lifecycle::next_step() {
 void Lifecycle::tick(std::uint64_t now_us, const Health& health) {
   now_us_ = now_us;
   health_ = health;
+  health_.is_apart &= SKALD_GUARD(Guard::kApartNeverServes);
   // So many nodes are stopping that quorums will be lost. Send all clients away now, while a
   // majority can still commit their disconnects.
   if (state_.is_leaving && !health.quorums_stay) {
@@ -121,7 +122,9 @@ void Lifecycle::epoch_ended() {
 }
 
 const char* Lifecycle::why_begin_anew() const {
-  const bool must = state_.phase == Phase::serving && (has_epoch_ended_ || status_.must_leave);
+  if (state_.phase != Phase::serving) return nullptr;
+  if (health_.is_apart) return "its data directory does not fit those of the other nodes";
+  const bool must = has_epoch_ended_ || status_.must_leave;
   return must ? "the cluster has ended this liveness epoch of the node" : nullptr;
 }
 
@@ -193,7 +196,7 @@ void Lifecycle::go_on() {
   end_if_damaged();
   if (is_ending_ && !state_.has_loops()) return;
   const bool is_late = now_us_ >= give_up_us_;
-  if (state_.phase == Phase::waiting_for_voters) {
+  if (state_.phase == Phase::waiting_for_voters && !health_.is_apart) {
     // A removed node never serves, because it could form a majority with other removed nodes.
     const bool is_removed = status_.is_removed && SKALD_GUARD(Guard::kRemovedNeverServes);
     const bool lacks_voters = start_.is_clustered && !status_.ranges_have_voters;

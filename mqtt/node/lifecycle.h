@@ -69,6 +69,7 @@ struct Health {
   bool disk_is_low = false;
   bool quorums_stay = true;  ///< quorums remain after all stopping nodes have gone
   bool is_damaged = false;
+  bool is_apart = false;  ///< see Standing
 };
 
 class Lifecycle {

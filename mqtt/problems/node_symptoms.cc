@@ -42,6 +42,14 @@ void add_disk(const std::string& name, const Readings::Disk& before, const Readi
     to.add(Kind::disk_hangs, {}, name,
            which + " has not finished a write for " + duration_text(disk.writing_ms / 1000));
   }
+  if (const Standing standing = disk.rollback.standing; standing != Standing::current) {
+    to.add(standing == Standing::ahead ? Kind::directory_ahead : Kind::directory_outdated, {}, name,
+           disk.path + " " + disk.rollback.describe());
+  }
+  if (disk.set_aside_bytes) {
+    to.add(Kind::data_set_aside, {}, name,
+           disk.path + "/outdated holds " + size_text(*disk.set_aside_bytes));
+  }
   if (!disk.loss.empty()) to.add(Kind::data_lost, {}, name, disk.loss);
   if (now.records && records::is_unconfirmed(*now.records))
     to.add(Kind::salvage_unconfirmed, {}, "cluster", "it was restored from a salvaged directory");

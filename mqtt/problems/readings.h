@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "config/base/standing.h"
 #include "mqtt/node/expiry.h"
 #include "mqtt/node/state.h"
 #include "mqtt/problems/fleets.h"
@@ -28,6 +29,8 @@ struct Readings {
     std::uint64_t sync_ms = 0;  ///< of all those
     std::string damage{};       ///< see host::DiskHealth
     std::string loss{};
+    Finding rollback{};
+    std::optional<std::uint64_t> set_aside_bytes{};
   };
   /// A sink or a bridge that runs on this node.
   struct Integration {

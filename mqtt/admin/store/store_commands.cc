@@ -222,7 +222,7 @@ Answer recover_range(host::Store& store, const RecoverRange& command,
   if (here != nullptr && here->raft().leader()) {
     return Done{command.store + " " + id + " has a leader: nothing is lost"};
   }
-  if (const Status done = store.host()->recover(command.range); !done) {
+  if (const Status done = store.recover(command.range); !done) {
     return Refused{done.error().message};
   }
   store.notice(Notice::Level::warning,

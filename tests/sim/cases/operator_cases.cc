@@ -293,11 +293,14 @@ SKALD_MQTT_CASE(a_node_on_an_old_copy_of_its_directory_is_never_heard, 461, 462)
   site.by.start(node);
   for (int i = 0; i < 2000; ++i) {
     site.pass(kMillisecond);
-    if (node.is_up() && site.cluster.links.silent_us(3, 1) != ~Micros{0}) {
+    if (node.disk_health().is_apart()) break;
+    if (site.cluster.links.silent_us(3, 1) != ~Micros{0}) {
       return {"outdated", "the node is connected"};
     }
   }
-  return node.directory().is_outdated ? Violation{} : Violation{"outdated", "the node goes on"};
+  site.by.await("outdated", [&] { return node.is_retired ? "" : "the node goes on"; });
+  site.by.await_balance();
+  return site.by.violation();
 }
 
 /// Guard 485, and guard 423 of mqtt/broker/loop/guards.h: a node that is cut off must report that

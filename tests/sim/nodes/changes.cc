@@ -50,9 +50,11 @@ void roll_back(Operator& by, MqttNode& node) {
   by.start(node);
   by.await("outdated", [&] {
     if (node.serves()) by.fail({"outdated", "a node serves on an old copy of its directory"});
-    return node.directory().is_outdated ? "" : "a node runs on an old copy of its directory";
+    return node.directory().is_outdated() ? "" : "a node runs on an old copy of its directory";
   });
-  replace(by, node, true);
+  // It waits for a person if the cluster needs it, or if it has been rebuilt before.
+  for (int i = 0; i < 20 && !node.is_retired; ++i) by.pass(kSecond);
+  if (!node.is_retired) replace(by, node, true);
 }
 
 void remove(Operator& by, MqttNode& node, bool is_down) {

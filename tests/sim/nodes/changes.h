@@ -12,7 +12,7 @@ enum class Change : std::uint8_t {
   kMove,          ///< restarts a node with the same disk at another address
   kEmptyDisk,     ///< replaces a node with a blank one at the same address
   kOtherMachine,  ///< replaces a node with a blank one at another address
-  kOldDisk,       ///< restores an outdated copy of the disk, which the node must refuse
+  kOldDisk,       ///< restores an outdated copy of the disk, which the node must set aside
   kRemove,        ///< removes a node, which may be up or down
   kMixReleases,   ///< nodes change to the next release and back; the level must not be raised
   kUpgrade,       ///< the remaining nodes get the next release

@@ -112,7 +112,8 @@ void MqttNode::start() {
   rewritten_.clear();
   file_outcome = nullptr;
   refusal.clear();
-  health_ = {.damage = directory_.lacks_log ? "the log is damaged" : ""};
+  health_ = {.damage = directory_.lacks_log ? "the log is damaged" : "",
+             .set_aside_bytes = directory_.set_aside_bytes};
   is_verifying_ = false;
   totals_ = std::make_unique<Totals>();
   budgets_ = std::make_unique<tenant::StorageBudgets>();
@@ -388,7 +389,7 @@ void MqttNode::beat(std::uint64_t beat_ms) {
 }
 
 std::uint64_t MqttNode::used_disk() const {
-  std::uint64_t bytes = 0;
+  std::uint64_t bytes = directory_.set_aside_bytes.value_or(0);
   for (const auto& store : stores_) bytes += store->used_disk();
   return bytes;
 }
@@ -532,10 +533,12 @@ void MqttNode::rebuild(NodeId successor, ClusterId cluster) {
   MqttNode& blank = cluster_.node(successor);
   blank.address = address;
   blank.supported_level = supported_level;
-  blank.directory_ = {.cluster = cluster,
-                      .members = directory_.members,
-                      .removed = directory_.removed,
-                      .rebuilt_ms = wall_us() / 1000};
+  blank.directory_ = {
+      .cluster = cluster,
+      .members = directory_.members,
+      .removed = directory_.removed,
+      .rebuilt_ms = wall_us() / 1000,
+      .set_aside_bytes = health_.is_apart() ? used_disk() : directory_.set_aside_bytes};
   on_rebuild(blank);
 }
 

@@ -168,7 +168,6 @@ struct Directory {
   ClusterId cluster;
   bool is_founding = false;
   bool in_use = false;
-  bool is_outdated = false;
   std::vector<landscape::KnownNode> members;
   std::vector<landscape::KnownNode> removed;
   gossip::Counters counters{0, 1, {}};
@@ -176,6 +175,11 @@ struct Directory {
   std::uint64_t rebuilt_ms = 0;
   bool is_rotten = false;  ///< the truth, which the node may not know yet
   bool lacks_log = false;
+  /// The size of the data that a rebuild has set aside. The retired node has that data.
+  std::optional<std::uint64_t> set_aside_bytes{};
+
+  bool is_outdated() const { return counters.standing == Standing::outdated; }
+  bool is_ahead() const { return counters.standing == Standing::ahead; }
 };
 
 class MqttNode final : private broker::Shared {
@@ -217,6 +221,8 @@ class MqttNode final : private broker::Shared {
   void rot(Rot how, StoreKind kind = StoreKind::inbox);
   /// Like `skald ctl scrub --no-wait`.
   void scrub() { health_.ask_now(wall_us() / 1000); }
+  /// The operator deletes the data that a rebuild has set aside.
+  void delete_set_aside() { directory_.set_aside_bytes = health_.set_aside_bytes = std::nullopt; }
   const host::DiskHealth& disk_health() const { return health_; }
   /// The ranges of which the disk has a log.
   std::set<RangeId> logged_ranges() const;

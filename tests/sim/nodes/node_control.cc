@@ -16,7 +16,8 @@ MqttNode::Control::Control(MqttNode& node)
       directory_(node.directory_),
       lifecycle_({!node.alone(), directory_.cluster, directory_.in_use, 1, directory_.lacks_log}),
       stored_(directory_.counters),
-      counters_(stored_.get()) {
+      counters_(stored_.announced()) {
+  node.health_.note(Finding{counters_.standing, "this was detected at an earlier start"});
   if (node.alone()) return;
   const landscape::Introduction self{.node = node.id_,
                                      .name = node.address,
@@ -110,7 +111,8 @@ void MqttNode::Control::go_on() {
                                                            node_.leases().retain_until_us),
                                .disk_is_low = node_.is_disk_low_,
                                .quorums_stay = !after_leaving_ || cluster_->margin() >= 0,
-                               .is_damaged = node_.health_.is_damaged()});
+                               .is_damaged = node_.health_.is_damaged(),
+                               .is_apart = node_.health_.is_apart()});
     for (const Notice& notice : lifecycle_.take_notices()) say(notice.text);
     state_ = lifecycle_.state();
     const std::optional<node::Step> step = lifecycle_.next_step();
@@ -201,17 +203,12 @@ void MqttNode::Control::keep_counters() {
     directory_.counters = counters;
     return true;
   };
-  if (!stored_.keep(counters_, now_us(), node_.may_act(), write)) return;
-  counters_.count = stored_.get().count;
+  if (!stored_.keep(counters_, node_.health_.rollback.standing, now_us(), node_.may_act(), write))
+    return;
+  counters_.follow(stored_.announced());
   for (const NodeId node : connected_) {
     send(node, true, [says = hello()](Control& other) { other.meet(says); });
   }
-}
-
-void MqttNode::Control::end_as_outdated() {
-  say("its data directory is outdated");
-  directory_.is_outdated = true;
-  node_.after(0, [&node = node_] { node.crash(); });
 }
 
 // -- the network
@@ -231,7 +228,8 @@ MqttLinks::End::Answer MqttNode::Control::meet(const gossip::Hello& theirs) {
   const bool has_twin = connected_.contains(theirs.node) && met_[theirs.node] != theirs.process;
   const gossip::Verdict verdict =
       judge_hello(hello(), theirs, {.is_removed = is_removed, .has_twin = has_twin});
-  if (verdict.outdates_us) end_as_outdated();
+  if (verdict.outdates_us)
+    node_.health_.note(Finding{Standing::outdated, theirs.name + " has seen a newer one"});
   if (!verdict.clones.empty()) clones_ = verdict.clones;
   if (is_removed) return Answer::kRemoved;
   if (verdict.kind != gossip::Verdict::Kind::accept) return Answer::kRefused;

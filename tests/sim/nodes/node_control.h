@@ -34,8 +34,6 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
   Result<std::string> command(const Command& command);
   /// Begins an orderly shutdown, as the real process does on SIGTERM.
   void leave(Letter then);
-  /// Ends the process because its data directory has turned out to be an outdated copy.
-  void end_as_outdated();
 
   node::State state() const { return state_.with_bad_disk(sheds_clients_); }
   std::int64_t margin() const { return cluster_ ? cluster_->margin() : 0; }
@@ -76,6 +74,7 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
   bool are_settings_current() const override;
   std::uint32_t level() const override { return node_.level_; }
   host::DiskHealth disk_health() const override { return node_.health_; }
+  host::DiskRoom disk_room() const override { return node_.disk_room; }
   std::uint64_t writing_us() const override { return node_.disk_.busy_for(); }
   NodeId new_node_id() const override;
 

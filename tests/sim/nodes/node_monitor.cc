@@ -61,8 +61,14 @@ void MqttNode::Monitor::look() {
   const Disk& disk = node_.disk_;
   problem::Readings now = readings_.take();
   statistics_->add_to(now);
-  now.disk = {"data", disk.busy_for() / kMillisecond, disk.counters().finished,
-              disk.counters().took / kMillisecond, node_.health_.damage};
+  now.disk = {"data",
+              disk.busy_for() / kMillisecond,
+              disk.counters().finished,
+              disk.counters().took / kMillisecond,
+              node_.health_.damage,
+              {},
+              node_.health_.rollback,
+              node_.health_.set_aside_bytes};
   now.reload_error = node_.reload_.error;
   now.needs_restart = node_.reload_.needs_restart;
   const problem::Watch::Ready ready = watch_.look(std::move(now));

@@ -56,7 +56,7 @@ void Operator::log(const std::string& what, const MqttNode& node) {
 
 void Operator::start(MqttNode& node) {
   kept_down_.erase(node.id());
-  if (node.is_up() || node.directory().is_outdated) return;
+  if (node.is_up()) return;
   node.on_drop = [this](std::string_view tenant, const std::string& client,
                         std::string_view payload) {
     stage_.history.log("drop id=" + client + tenant_field(tenant) + " m=" + std::string(payload));
@@ -81,12 +81,17 @@ void Operator::restart(MqttNode& node) {
 
 /// Checks P13 by the disks themselves.
 void Operator::rebuild(MqttNode& damaged, MqttNode& blank) {
-  if (!damaged.directory().is_rotten) fail({"P13", title(damaged) + " deletes a sound directory"});
+  if (damaged.disk_health().rollback.standing == Standing::ahead)
+    fail({"P17", title(damaged) + " gives up data that its leader lacks"});
+  const bool deletes = !damaged.disk_health().is_apart();
+  if (deletes && !damaged.directory().is_rotten)
+    fail({"P13", title(damaged) + " deletes a sound directory"});
   std::set<RangeId> sound;
   for (const MqttNode* other : members()) {
-    if (!other->directory().is_rotten) sound.merge(other->logged_ranges());
+    if (!other->directory().is_rotten && !other->disk_health().is_apart())
+      sound.merge(other->logged_ranges());
   }
-  if (!std::ranges::includes(sound, damaged.logged_ranges()))
+  if (deletes && !std::ranges::includes(sound, damaged.logged_ranges()))
     fail({"P13", title(damaged) + " deletes a range that no sound node has"});
   kill(damaged);
   std::swap(damaged.is_retired, blank.is_retired);
@@ -290,7 +295,8 @@ std::vector<MqttNode*> Operator::members() const { return cluster_.in_use(); }
 std::string Operator::imbalance() const {
   std::set<range::StoreId> stores;
   for (MqttNode* node : members()) {
-    if (node->directory().is_outdated) return title(*node) + " takes its directory for outdated";
+    if (node->disk_health().is_apart())
+      return title(*node) + " " + node->disk_health().rollback.describe();
     if (!node->is_ready()) return title(*node) + " is not ready";
     if (node->directory().cluster != members().front()->directory().cluster) {
       return title(*node) + " is of another cluster";

@@ -209,6 +209,7 @@ void MqttNode::StoreShell::carry_out() {
   }
   use_disks(ready);
   node_.health_.note(ready.soundness);
+  for (const Finding& found : ready.findings) node_.health_.note(found);
   if (ready.tick_period_ms != 0) process_->period_ms = ready.tick_period_ms;
   if (ready.tick_within_ms != 0)
     node_.after(ready.tick_within_ms * kMillisecond, [this] { tick(); });
@@ -217,12 +218,10 @@ void MqttNode::StoreShell::carry_out() {
     node_.after(ready.round_within_us, [this] { tell([](stores::Service&) {}); });
   for (const Notice& notice : ready.notices) {
     if (node_.trace_.loud()) node_.trace_.say(node_.id_.value, notice.text);
-    const bool is_outdated = notice.level == Notice::Level::outdated;
     // This fatal notice is expected: a replica of the older release may receive the entry that
     // raises the format level just before its node exits.
     const bool is_too_old = notice.text.find("needs level") != std::string::npos;
-    SKALD_ASSERT(notice.level <= Notice::Level::error || is_outdated || is_too_old);
-    if (is_outdated) node_.control_->end_as_outdated();
+    SKALD_ASSERT(notice.level <= Notice::Level::error || is_too_old);
   }
   if (ready.announcement) {
     node_.control_->tell_cluster([kind = kind_, news = *ready.announcement](cluster::Cluster& to) {

@@ -71,7 +71,7 @@ void GroupChecks::on_ready(GroupNode& node, const raft::Ready& ready) {
 
 void GroupChecks::check_event(GroupNode& node, const raft::Event& event) {
   if (event.kind == raft::Event::Kind::kProtocolViolation ||
-      event.kind == raft::Event::Kind::kEntriesLost) {
+      event.kind == raft::Event::Kind::kEntriesLost || event.kind == raft::Event::Kind::kAhead) {
     report("protocol", "replica " + text(node.id().value) + " says: " + raft::describe(event));
   }
   if (event.kind == raft::Event::Kind::kBecameLeader && node.raft().leads()) check_election(node);

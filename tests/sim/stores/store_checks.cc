@@ -21,8 +21,9 @@ void StoreChecks::report(const std::string& checker, const std::string& what) {
 
 void StoreChecks::on_ready(StoreNode& node, const range::HostReady& ready) {
   for (const range::HostReady::Event& event : ready.events) {
-    // Report kEntriesLost as a violation, because a real node would exit and refuse its data
-    // directory.
+    // No disk is rolled back here, so these two are false alarms that would stop a real node.
+    if (event.event.kind == raft::Event::Kind::kAhead)
+      report("committed never lost", name(event.range) + " has a leader without its commits");
     if (event.event.kind == raft::Event::Kind::kEntriesLost) {
       report("committed never lost", name(event.range) + " lacks entries that it has acked");
     }
