@@ -19,6 +19,7 @@ const auth::LoginAnswer kTokensBusy{auth::ServiceResult::failed, "too many token
 
 void fetch_keys_if_due(TokenCheckerActor* self, NodeState& node) {
   TokenCheckerState& state = self->state;
+  node.auth_counters.keys_failing_ms = state.keys.failing_ms();
   if (state.keys.url().empty()) return;
   if (!std::exchange(state.ticks, true)) send_after(std::chrono::seconds(1), self, Tick{});
   if (!state.keys.take_fetch(node.clock.now_ms())) return;

@@ -364,6 +364,12 @@ void add_problems(const problem::Watch& watch, Families& out) {
   for (const problem::KindInfo& one : problem::kinds())
     out.value({{"kind", std::string(one.name)}, {"severity", name_of(one.severity)}},
               counts[one.kind]);
+  out.add({}, {{"skald_device_certificates_bytes",
+                "memory for the dates of the certificates with which devices have logged in",
+                watch.devices().bytes()},
+               {"skald_device_certificates_forgotten_total",
+                "certificates of devices whose end is not watched, for lack of memory",
+                watch.devices().forgotten()}});
 }
 
 }  // namespace

@@ -114,6 +114,7 @@ Handlers Monitor::make_handlers() {
   tick();
   return {[this](admin::LoopReport& report) {
             node_.problems->add(std::move(report.symptoms));
+            node_.problems->add(std::move(report.certificates));
             if (statistics_.take(std::move(report))) complete();
           },
           [this](admin::StoreReport& report) {
@@ -158,6 +159,8 @@ void Monitor::watch() {
   problem::Readings now = readings_.take();
   const std::uint64_t wall_ms = now.now.wall_ms;
   add_readings(node_, now);
+  const auth::JwksCache& keys = api_handler_.logins().keys();
+  now.keys.push_back({"admin.login_jwks_url", keys.failing_ms(), keys.size() > 0});
   statistics_.add_to(now);
   const problem::Watch::Ready ready = node_.problems->look(std::move(now));
   for (const problem::Change& change : ready.changes) log_change(change);

@@ -20,61 +20,100 @@ namespace skald::actors::net {
 namespace {
 
 using Certificate = std::unique_ptr<X509, FreeBy<X509_free>>;
+using List = std::unique_ptr<X509_CRL, FreeBy<X509_CRL_free>>;
 using File = std::unique_ptr<BIO, FreeBy<BIO_free_all>>;
 
 /// A file with more authorities is taken as a public bundle, in which some unused one is always
 /// about to expire.
 constexpr std::size_t kOwnAuthoritiesMax = 10;
+/// For a list without a next update: the last second of 9999 (RFC 5280, 4.1.2.5).
+constexpr std::int64_t kNoEndS = 253'402'300'799;
 
 std::int64_t seconds_of(const ASN1_TIME* time) {
   std::tm parts{};
   return ASN1_TIME_to_tm(time, &parts) == 1 ? timegm(&parts) : 0;
 }
 
-/// Identifies an authority by its name, and by its key or the key's id, which may be null.
-std::string authority_of(const X509_NAME* name, const ASN1_STRING* key) {
-  std::string id = std::to_string(X509_NAME_hash_ex(name, nullptr, nullptr, nullptr)) + " ";
-  if (key == nullptr) return id;
-  return id.append(reinterpret_cast<const char*>(ASN1_STRING_get0_data(key)),
-                   static_cast<std::size_t>(ASN1_STRING_length(key)));
-}
-
-/// Appends the expiry times in a PEM file to `all`, unless there are more than `most`. If an
-/// authority has several certificates or lists, the latest counts, because OpenSSL prefers a valid
-/// one.
-void read_expiries(const std::string& path, Expiry::Kind kind, std::vector<Expiry>& all,
-                   std::size_t most = SIZE_MAX) {
+/// The first certificates or lists of a PEM file; none if it is no regular file.
+template <class Paper>
+std::vector<Paper> read_all(const std::string& path, auto read, std::size_t most = SIZE_MAX) {
+  std::vector<Paper> all;
   struct stat status {};
-  if (stat(path.c_str(), &status) != 0 || !S_ISREG(status.st_mode)) return;
-  std::map<std::string, Expiry> latest;
-  const auto note = [&](const std::string& id, std::int64_t at_s, std::int64_t issued_s) {
-    if (!latest.contains(id) || latest[id].at_s < at_s) latest[id] = {path, at_s, kind, issued_s};
-  };
+  if (stat(path.c_str(), &status) != 0 || !S_ISREG(status.st_mode)) return all;
   const File file(BIO_new_file(path.c_str(), "r"));
-  while (file && kind == Expiry::Kind::revocation_list) {
-    const std::unique_ptr<X509_CRL, FreeBy<X509_CRL_free>> list(
-        PEM_read_bio_X509_CRL(file.get(), nullptr, nullptr, nullptr));
-    if (!list) break;
-    const ASN1_TIME* end = X509_CRL_get0_nextUpdate(list.get());
-    if (end == nullptr) continue;
-    const int at = X509_CRL_get_ext_by_NID(list.get(), NID_authority_key_identifier, -1);
-    const ASN1_STRING* key =
-        at < 0 ? nullptr : X509_EXTENSION_get_data(X509_CRL_get_ext(list.get(), at));
-    note(authority_of(X509_CRL_get_issuer(list.get()), key), seconds_of(end),
-         seconds_of(X509_CRL_get0_lastUpdate(list.get())));
-  }
-  while (file && kind != Expiry::Kind::revocation_list && latest.size() <= most) {
-    const Certificate one(PEM_read_bio_X509_AUX(file.get(), nullptr, nullptr, nullptr));
+  while (file && all.size() < most) {
+    Paper one(read(file.get(), nullptr, nullptr, nullptr));
     if (!one) break;
-    // In a chain that the node presents, every certificate counts.
-    note(kind == Expiry::Kind::certificate
-             ? std::to_string(latest.size())
-             : authority_of(X509_get_subject_name(one.get()), X509_get0_pubkey_bitstr(one.get())),
-         expiry_of(one.get()), 0);
+    all.push_back(std::move(one));
   }
   ERR_clear_error();
-  if (latest.size() > most) return;
-  for (const auto& [id, expiry] : latest) all.push_back(expiry);
+  return all;
+}
+
+/// In a chain that the node presents, every certificate counts.
+void add_chain(const std::string& path, std::vector<Expiry>& to) {
+  for (const Certificate& one : read_all<Certificate>(path, &PEM_read_bio_X509_AUX))
+    to.push_back(validity_of(one.get(), path));
+}
+
+/// Adds the authorities of a file and returns them, unless there are more than `most`. If one has
+/// several certificates, the latest counts, because OpenSSL prefers a valid one.
+std::vector<Certificate> add_authorities(const std::string& path, std::vector<Expiry>& to,
+                                         std::size_t most = SIZE_MAX / 2) {
+  std::map<std::string, Certificate> latest;
+  for (Certificate& one : read_all<Certificate>(path, &PEM_read_bio_X509_AUX, 2 * most + 1)) {
+    const ASN1_BIT_STRING* key = X509_get0_pubkey_bitstr(one.get());
+    Certificate& known = latest[text_of_name(X509_get_subject_name(one.get()))
+                                    .append(reinterpret_cast<const char*>(key->data), key->length)];
+    if (!known || expiry_of(known.get()) < expiry_of(one.get())) known = std::move(one);
+  }
+  std::vector<Certificate> all;
+  if (latest.size() > most) return all;
+  for (auto& [id, one] : latest) {
+    to.push_back(validity_of(one.get(), path, Expiry::Kind::authority));
+    all.push_back(std::move(one));
+  }
+  return all;
+}
+
+/// Adds the latest list of each authority, or that it is missing. Only the issuer of a client's
+/// certificate needs a list. That may be an intermediate authority which only the clients show. So
+/// a list of an unknown issuer counts, and excuses the authorities that could have signed it.
+void add_lists(const std::string& path, const std::vector<Certificate>& authorities,
+               std::vector<Expiry>& to) {
+  const auto may_delegate = [](const Certificate& one) { return X509_get_pathlen(one.get()) != 0; };
+  std::map<std::pair<std::string, const X509*>, Expiry> latest;
+  bool has_unknown = false;
+  for (const List& list : read_all<List>(path, &PEM_read_bio_X509_CRL)) {
+    const X509_NAME* name = X509_CRL_get_issuer(list.get());
+    const X509* signer = nullptr;
+    bool is_named = false;
+    for (const Certificate& one : authorities) {
+      if (X509_NAME_cmp(X509_get_subject_name(one.get()), name) != 0) continue;
+      is_named = true;
+      if (X509_CRL_verify(list.get(), X509_get0_pubkey(one.get())) == 1) signer = one.get();
+    }
+    if (signer == nullptr && (is_named || std::ranges::none_of(authorities, may_delegate)))
+      continue;
+    has_unknown |= signer == nullptr;
+    const ASN1_TIME* end = X509_CRL_get0_nextUpdate(list.get());
+    const Expiry found{path, end == nullptr ? kNoEndS : seconds_of(end),
+                       Expiry::Kind::revocation_list,
+                       seconds_of(X509_CRL_get0_lastUpdate(list.get())), text_of_name(name)};
+    Expiry& known = latest[{found.authority, signer}];
+    if (known.at_s < found.at_s) known = found;
+  }
+  for (const Certificate& one : authorities) {
+    const auto is_below = [&one](const Certificate& other) {
+      return other != one && X509_check_issued(one.get(), other.get()) == X509_V_OK;
+    };
+    const std::string name = text_of_name(X509_get_subject_name(one.get()));
+    if (latest.contains({name, one.get()}) || std::ranges::any_of(authorities, is_below)) continue;
+    to.push_back({path, 0, Expiry::Kind::revocation_list, 0, name,
+                  /*may_be_needless=*/has_unknown && may_delegate(one)});
+  }
+  ERR_clear_error();
+  for (const auto& [id, expiry] : latest) to.push_back(expiry);
 }
 
 void configure(SSL_CTX* context) {
@@ -101,7 +140,7 @@ Status load_own(const config::Listener& listener, SSL_CTX* context, Certificates
   if (stat(key.c_str(), &status) == 0 && (status.st_mode & (S_IROTH | S_IWOTH)) != 0) {
     read.warnings.push_back(key + ": every user of this machine can read the private key");
   }
-  read_expiries(listener.certificate_file, Expiry::Kind::certificate, read.expiries);
+  add_chain(listener.certificate_file, read.expiries);
   if (!read.expiries.empty()) read.ends_s = std::ranges::min(read.expiries, {}, &Expiry::at_s).at_s;
   return {};
 }
@@ -186,21 +225,25 @@ Result<Certificates> load_certificates(const config::Listener& listener) {
     return loaded.error();
   }
   if (Status loaded = load_clients(listener, read.context.get()); !loaded) return loaded.error();
-  read_expiries(listener.client_ca_file, Expiry::Kind::authority, read.expiries);
-  read_expiries(listener.revoked_file, Expiry::Kind::revocation_list, read.expiries);
+  const auto authorities = add_authorities(listener.client_ca_file, read.expiries);
+  if (!listener.revoked_file.empty()) add_lists(listener.revoked_file, authorities, read.expiries);
   return read;
 }
 
 std::vector<Expiry> outgoing_expiries(const config::Options& options) {
   std::vector<Expiry> all;
   const auto read = [&all](const auto& client) {
-    read_expiries(client.certificate_file, Expiry::Kind::certificate, all);
-    read_expiries(client.ca_file, Expiry::Kind::authority, all, kOwnAuthoritiesMax);
+    add_chain(client.certificate_file, all);
+    add_authorities(client.ca_file, all, kOwnAuthoritiesMax);
   };
   std::ranges::for_each(options.bridges, read);
   std::ranges::for_each(options.sinks, read);
-  read_expiries(options.auth.http_ca_file, Expiry::Kind::authority, all, kOwnAuthoritiesMax);
+  add_authorities(options.auth.http_ca_file, all, kOwnAuthoritiesMax);
   return all;
+}
+
+Expiry validity_of(const X509* certificate, const std::string& file, Expiry::Kind kind) {
+  return {file, expiry_of(certificate), kind, seconds_of(X509_get0_notBefore(certificate))};
 }
 
 std::int64_t expiry_of(const X509* certificate) {

@@ -30,6 +30,9 @@ Result<Certificates> load_certificates(const config::Listener& listener);
 /// A file that cannot be read has none; the connection reports that.
 std::vector<Expiry> outgoing_expiries(const config::Options& options);
 
+/// The dates of a certificate in `file`.
+Expiry validity_of(const X509* certificate, const std::string& file,
+                   Expiry::Kind kind = Expiry::Kind::certificate);
 /// The certificate's expiry time, in seconds since 1970.
 std::int64_t expiry_of(const X509* certificate);
 /// The time in its serial number, or else the start of its validity; in ms since 1970, never 0.

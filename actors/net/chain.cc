@@ -61,9 +61,14 @@ int refuse_revoked(int verified, X509_STORE_CTX* check) {
   return 0;
 }
 
-/// This error says that the chain has reached a listed authority. With the flag set from the start,
-/// the chain would end at the lowest one, and the revocation of a higher one would go unseen.
 int verify_client(int verified, X509_STORE_CTX* check) {
+  // The machine that made the list may be ahead. Refusing the list would only delay a revocation.
+  if (verified != 1 && X509_STORE_CTX_get_error(check) == X509_V_ERR_CRL_NOT_YET_VALID) {
+    X509_STORE_CTX_set_error(check, X509_V_OK);
+    return 1;
+  }
+  // This error says that the chain has reached a listed authority. With the flag set from the
+  // start, the chain would end at the lowest one, and the revocation of a higher one go unseen.
   if (verified == 1 || X509_STORE_CTX_get_error(check) != X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT)
     return refuse_revoked(verified, check);
   X509_STORE_CTX_set_flags(check, X509_V_FLAG_PARTIAL_CHAIN);
@@ -73,12 +78,16 @@ int verify_client(int verified, X509_STORE_CTX* check) {
 
 Result<ChainCheck> check_chain(X509* certificate, STACK_OF(X509) * intermediates,
                                SSL_CTX* context) {
-  ChainCheck check = new_check(certificate, intermediates, context);
-  X509_STORE_CTX_set_flags(check.get(), X509_V_FLAG_NO_CHECK_TIME);
-  X509_VERIFY_PARAM_clear_flags(X509_STORE_CTX_get0_param(check.get()), X509_V_FLAG_CRL_CHECK);
-  X509_STORE_CTX_set_verify_cb(check.get(), SSL_CTX_get_verify_callback(context));
-  if (X509_verify_cert(check.get()) == 1) return check;
-  ERR_clear_error();
+  ChainCheck check;
+  // A file may have an authority twice. The first try finds the certificate that is valid now.
+  for (const unsigned long flags : {0, X509_V_FLAG_NO_CHECK_TIME}) {
+    check = new_check(certificate, intermediates, context);
+    X509_STORE_CTX_set_flags(check.get(), flags);
+    X509_VERIFY_PARAM_clear_flags(X509_STORE_CTX_get0_param(check.get()), X509_V_FLAG_CRL_CHECK);
+    X509_STORE_CTX_set_verify_cb(check.get(), SSL_CTX_get_verify_callback(context));
+    if (X509_verify_cert(check.get()) == 1) return check;
+    ERR_clear_error();
+  }
   return Error{X509_verify_cert_error_string(X509_STORE_CTX_get_error(check.get()))};
 }
 

@@ -23,7 +23,8 @@ Status load_revocations(const std::string& file, SSL_CTX* context);
 /// An OpenSSL verify callback that refuses revoked certificates.
 int refuse_revoked(int verified, X509_STORE_CTX* check);
 
-/// Like refuse_revoked(), but it trusts a listed intermediate authority without its root.
+/// Like refuse_revoked(), but it trusts a listed intermediate authority without its root, and
+/// takes a revocation list whose date lies ahead.
 int verify_client(int verified, X509_STORE_CTX* check);
 
 using ChainCheck = std::unique_ptr<X509_STORE_CTX, FreeBy<X509_STORE_CTX_free>>;

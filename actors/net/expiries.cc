@@ -29,7 +29,7 @@ void Expiries::warn(std::int64_t now_s) {
   node::ExpiryWarnings now = warnings(now_s);
   const bool is_known =
       now.expired == warned_.expired && now.expiring.size() == warned_.expiring.size();
-  if (is_known && now_s - warned_s_ < Expiry::kDayS) return;
+  if (is_known && now_s - warned_s_ < node::kDayS) return;
   warned_s_ = now_s;
   warned_ = std::move(now);
   for (const std::string& line : warned_.expired) log_error("{}", line);

@@ -65,8 +65,8 @@ Result<std::vector<Expiry>> check_own_chain(const config::ClusterOptions& cluste
   std::vector<Expiry> expiries;
   for (int i = 0; i < sk_X509_num(chain); ++i) {
     const bool is_shown = i == 0 || i < X509_STORE_CTX_get_num_untrusted(check->get());
-    expiries.push_back({is_shown ? cluster.certificate_file : cluster.authority_file,
-                        expiry_of(sk_X509_value(chain, i))});
+    expiries.push_back(validity_of(sk_X509_value(chain, i),
+                                   is_shown ? cluster.certificate_file : cluster.authority_file));
   }
   return expiries;
 }

@@ -9,12 +9,17 @@
 
 namespace skald::actors {
 
+namespace {
+
+std::int64_t machine_s() { return static_cast<std::int64_t>(Clock::wall_ms() / 1000); }
+
+}  // namespace
+
 Status CertificatesInForce::begin() {
   if (Status made = node_.listeners.make(node_.options); !made) return made;
   auto of_cluster = read_of_cluster(node_.options);
   if (!of_cluster) return of_cluster.error();
   of_cluster_ = std::move(*of_cluster);
-  note_expiries(node_.options);
   // Warn of expiry right away. With an expired certificate, other nodes refuse this one, and
   // startup may never finish.
   look();
@@ -22,19 +27,37 @@ Status CertificatesInForce::begin() {
 }
 
 Status CertificatesInForce::renew(const config::Options& wanted) {
+  refused_.clear();
   auto of_listeners = node_.listeners.read_certificates();
   if (!of_listeners) return of_listeners.error();
   auto of_cluster = read_of_cluster(wanted);
   if (!of_cluster) return of_cluster.error();
+  std::vector<net::Expiry> read = of_cluster->expiries;
+  for (const net::Certificates& one : *of_listeners)
+    read.insert(read.end(), one.expiries.begin(), one.expiries.end());
+  if (std::string why = node::reload_refusal(in_force(), read, machine_s()); !why.empty()) {
+    refused_ = std::move(read);
+    return Error{std::move(why)};
+  }
   node_.listeners.use(std::move(*of_listeners));
   of_cluster_ = std::move(*of_cluster);
   if (of_cluster_.context) node_.network->renew_tls(of_cluster_.context);
-  note_expiries(wanted);
+  note_expiries(*noted_);
   return {};
 }
 
+bool CertificatesInForce::take_retry() {
+  if (refused_.empty() || !node::reload_refusal(in_force(), refused_, machine_s()).empty())
+    return false;
+  refused_.clear();
+  return true;
+}
+
 void CertificatesInForce::look() {
-  node_.expiries.warn(static_cast<std::int64_t>(Clock::wall_ms() / 1000));
+  // The rules also have the bridges and sinks that only the cluster stores.
+  const auto options = node_.tenant_rules.newest()->options;
+  if (std::exchange(noted_, options) != options) note_expiries(*options);
+  node_.expiries.warn(machine_s());
 }
 
 /// Loads the certificates for connections to other nodes. They must match the `node.name` and
@@ -47,9 +70,15 @@ Result<net::NodeCertificates> CertificatesInForce::read_of_cluster(
       gossip::common_name(running.cluster.env, running.node.name));
 }
 
-void CertificatesInForce::note_expiries(const config::Options& wanted) {
+std::vector<net::Expiry> CertificatesInForce::in_force() const {
   std::vector<net::Expiry> all = node_.listeners.expiries();
   all.insert(all.end(), of_cluster_.expiries.begin(), of_cluster_.expiries.end());
+  return all;
+}
+
+void CertificatesInForce::note_expiries(const config::Options& wanted) {
+  std::vector<net::Expiry> all = in_force();
+  std::erase_if(all, [](const net::Expiry& one) { return one.may_be_needless; });
   for (net::Expiry& one : net::outgoing_expiries(wanted)) all.push_back(std::move(one));
   node_.expiries.set(std::move(all));
 }

@@ -7,6 +7,7 @@
 #include <openssl/ssl.h>
 
 #include <memory>
+#include <vector>
 
 #include "actors/net/node_certificates.h"
 #include "actors/state/node_state.h"
@@ -21,11 +22,13 @@ class CertificatesInForce {
   explicit CertificatesInForce(NodeState& node) : node_(node) {}
 
   /// Creates the node's listeners and reads all certificates. An error message names the setting
-  /// and the file at fault.
+  /// and the file at fault. Requires: the node has its rules.
   Status begin();
-  /// Reloads the certificates from their files, either all or none. Requires: in a cluster, the
-  /// network is open.
+  /// Reloads the certificates from their files, either all or none; see node::reload_refusal().
+  /// Requires: in a cluster, the network is open.
   Status renew(const config::Options& wanted);
+  /// True, once, when the files that the last renew() has refused for their dates can be used.
+  bool take_retry();
   /// Warns of certificates and revocation lists that expire soon. Call it often.
   void look();
   /// The TLS context for other nodes; null if nodes talk without TLS.
@@ -33,10 +36,13 @@ class CertificatesInForce {
 
  private:
   Result<net::NodeCertificates> read_of_cluster(const config::Options& wanted) const;
+  std::vector<net::Expiry> in_force() const;
   void note_expiries(const config::Options& wanted);
 
   NodeState& node_;
   net::NodeCertificates of_cluster_;
+  std::vector<net::Expiry> refused_;
+  std::shared_ptr<const config::Options> noted_;  // whose bridges and sinks are watched
 };
 
 }  // namespace skald::actors

@@ -138,7 +138,7 @@ class Node {
   /// True if an operator has asked for a reload, or a file has changed.
   bool wants_reload() {
     reload_requesters_ = state_.reloads.take_requesters();
-    if (!reload_requesters_.empty()) return true;
+    if (!reload_requesters_.empty() || certificates_.take_retry()) return true;
     if (!state_.options.node.watch_files) return false;
     const std::string file = watched_.changed(Clock::monotonic_us());
     if (!file.empty()) log_info("{} has changed", config::escaped(file));
@@ -543,7 +543,8 @@ class Node {
 
   Status open_listeners() {
     if (network_) {  // certificates may have been renewed while this node waited for its cluster
-      if (Status renewed = certificates_.renew(rules_.file()); !renewed) return renewed;
+      if (Status renewed = certificates_.renew(rules_.file()); !renewed)
+        log_errors("the old certificates are kept: ", renewed.error().message);
       if (Status opened = open_client_ports(); !opened) return opened;
     }
     spawn_all(sockets_);

@@ -20,7 +20,8 @@ struct AuthCounters {
   std::atomic<std::uint64_t> token_bytes{0};  // size of the tokens that wait to be checked
   std::atomic<std::uint64_t> key_fetches{0};  // requests for the keys at auth.token_jwks_url
   std::atomic<std::uint64_t> key_fetch_failures{0};
-  http::Counters http;  // counts the requests to HTTP services
+  std::atomic<std::uint64_t> keys_failing_ms{0};  // auth::JwksCache::failing_ms()
+  http::Counters http;                            // counts the requests to HTTP services
 };
 
 }  // namespace skald::actors

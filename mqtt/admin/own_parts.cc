@@ -136,6 +136,9 @@ Answer own_part(const Question& question, Reach reach, const Node& node, Host& h
     return Count{host.revision_in_force() < behind->revision};
   if (const auto* gone = question.get_if<ForgetClients>()) {
     const stores::ErasureMatch match(gone->tenant, {gone->clients, gone->user, gone->filters});
+    host.problems().devices().forget_if([&](const auth::ShownCertificate& one) {
+      return one.tenant == gone->tenant && match.has_client(one.client_id, one.user);
+    });
     host.problems().erase_details(
         gone->tenant, [&match](std::string_view text) { return match.is_quoted_in(text); });
     return Done{};

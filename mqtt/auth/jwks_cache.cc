@@ -5,7 +5,11 @@
 namespace skald::auth {
 
 void JwksCache::set_url(const std::string& url) {
-  if (url != url_) keys_ = KeySet();
+  if (url != url_) {
+    keys_ = KeySet();
+    failing_ = false;
+    failing_ms_ = 0;
+  }
   url_ = url;
   due_ms_ = 0;
 }
@@ -36,7 +40,9 @@ Status JwksCache::fetched(long status, std::string_view body, std::uint64_t now_
   if (std::exchange(fetching_, std::nullopt) != url_) return {};
   constexpr long kOk = 200;
   Result<KeySet> keys = KeySet::published(body);
-  failing_ = status != kOk || !keys;
+  const bool has_failed = std::exchange(failing_, status != kOk || !keys);
+  failing_ms_ = has_failed && failing_ ? failing_ms_ + (now_ms - fetched_ms_) : 0;
+  fetched_ms_ = now_ms;
   due_ms_ = now_ms + (failing_ ? kPauseMs : kRefreshMs);
   if (status == 0) return Error{"no answer"};
   if (status != kOk) return Error{"the answer has the status " + std::to_string(status)};

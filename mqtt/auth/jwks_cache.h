@@ -39,6 +39,8 @@ class JwksCache {
   /// Handles the result of a fetch. `status` is the HTTP status, or 0 if no answer came. The caller
   /// should log the returned error.
   Status fetched(long status, std::string_view body, std::uint64_t now_ms);
+  /// The time from the first to the last of the fetches that have failed in a row.
+  std::uint64_t failing_ms() const { return failing_ms_; }
   std::size_t size() const { return keys_.size(); }
   const KeyDigests& digests() const { return keys_.digests(); }
 
@@ -47,6 +49,8 @@ class JwksCache {
   std::optional<std::string> fetching_;  // the URL of the fetch in flight
   KeySet keys_;
   bool failing_ = false;
+  std::uint64_t fetched_ms_ = 0;  // when the last fetch has ended
+  std::uint64_t failing_ms_ = 0;
   std::uint64_t due_ms_ = 0;
   std::uint64_t pause_until_ms_ = 0;  // until then, tokens trigger no fetch
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "config/base/units.h"
+#include "mqtt/problems/ends.h"
 
 namespace skald::problem {
 namespace {
@@ -92,12 +93,7 @@ void add_budget(const std::string& name, const tenant::BudgetOutlook& budget, Sy
 }
 
 void add_files(const std::string& name, const Readings& now, Symptoms& to) {
-  const auto now_s = static_cast<std::int64_t>(now.now.wall_ms / 1000);
-  for (const node::Expiry& one : now.expiries) {
-    if (now_s < one.warns_s()) continue;
-    to.add(one.at_s <= now_s ? Kind::certificate_expired : Kind::certificate_expires, {}, one.file,
-           one.text(now_s).substr(one.file.size() + 2));
-  }
+  add_ends(now, to);
   if (!now.reload_error.empty())
     to.add(Kind::reload_failed, {}, name, now.reload_error.substr(0, now.reload_error.find('\n')));
   std::string keys;

@@ -41,6 +41,20 @@ struct Readings {
     std::uint64_t lost = 0;       ///< a bridge's drops of QoS 1 or 2; a sink's without a field
     std::string lost_topic{};     ///< of a sink's last one
   };
+  /// An API token that expires. Its times are in seconds since 1970.
+  struct Token {
+    std::string tenant{};
+    std::int64_t ends_s = 0;
+    std::int64_t seen_s = 0;  ///< when this node first saw it
+    bool is_new = false;      ///< it has come while the node served
+  };
+  using Tokens = std::map<std::string, Token>;  ///< by name
+  /// The JWK set of an issuer of tokens.
+  struct Keys {
+    std::string setting;
+    std::uint64_t failing_ms = 0;  ///< auth::JwksCache::failing_ms()
+    bool are_known = false;
+  };
 
   Time now{};
   std::uint64_t node_ms = 0;  ///< node time
@@ -63,6 +77,8 @@ struct Readings {
   std::map<std::string, std::string> unrunnable{};  ///< on any node
   std::vector<std::string> role_warnings{};
   std::vector<node::Expiry> expiries{};  ///< sorted by file, and then by time
+  std::shared_ptr<const Tokens> tokens{};
+  std::vector<Keys> keys{};
   std::string backup_error{};
   std::uint64_t backup_due_ms = 0;  ///< wall time; 0 without a schedule
   std::vector<Integration> sinks{};

@@ -73,6 +73,11 @@ void Watch::add(std::vector<Symptom> symptoms) {
   std::ranges::move(symptoms, std::back_inserter(symptoms_));
 }
 
+void Watch::add(std::vector<auth::ShownCertificate> certificates) {
+  for (auth::ShownCertificate& one : certificates)
+    devices_.add(std::move(one), static_cast<std::int64_t>(before_.now.wall_ms / 1000));
+}
+
 Watch::Ready Watch::look(Readings now) {
   Ready ready;
   if (now.settings && now.settings != before_.settings)
@@ -107,6 +112,7 @@ void Watch::forget_ended_tenants(const records::Table& records) {
   if (!ended.empty()) {
     tracker_.forget_if(has_ended);
     fleets_.forget_if(has_ended);
+    devices_.forget_if([&](const auth::ShownCertificate& one) { return has_ended(one.tenant); });
   }
   std::erase_if(symptoms_, [&](const Symptom& one) {
     return has_ended(one.key.tenant) || auth::is_deleted_tenant(records.find(records::key_of(
@@ -174,6 +180,8 @@ void Watch::add_shared_symptoms(const Readings& now, Symptoms& to) {
       return !state.empty() && state != auth::kTenantEnabled;
     });
   }
+  own_[kDevices] = devices_.look(entries(kDevices), now.records.get(),
+                                 static_cast<std::int64_t>(now.now.wall_ms / 1000), to);
   // A node that is cut off would miss the clients of the others.
   if (now.has_lease) fleets_.look(entries(kClients), now.now.steady_ms, to);
 }

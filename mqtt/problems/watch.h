@@ -22,6 +22,7 @@
 
 #include "config/base/result.h"
 #include "mqtt/auth/creations.h"
+#include "mqtt/problems/device_certificates.h"
 #include "mqtt/problems/readings.h"
 #include "mqtt/problems/refutations.h"
 
@@ -51,6 +52,9 @@ class Watch {
 
   /// Takes the symptoms of a loop, a store or the cluster, for the next look().
   void add(std::vector<Symptom> symptoms);
+  /// Takes the certificates with which clients have logged in at a loop.
+  void add(std::vector<auth::ShownCertificate> certificates);
+  DeviceCertificates& devices() { return devices_; }
   /// Call it once a second.
   Ready look(Readings now);
   /// Replaces the details of the tenant's problems that are about erased names, in all its copies.
@@ -67,14 +71,15 @@ class Watch {
   const std::vector<Problem>& problems() const { return problems_; }
   /// The number of problems that other nodes have left out of their reports.
   std::uint64_t left_out() const;
+  const DeviceCertificates& devices() const { return devices_; }
   bool has_other_settings(NodeId node) const;
   std::size_t nodes_with_other_settings() const;
   std::uint64_t messages_dropped() const { return messages_dropped_; }
 
  private:
-  enum Entry : std::uint8_t { kProblems, kClients, kSettings, kRefuted, kEntries };
+  enum Entry : std::uint8_t { kProblems, kClients, kSettings, kRefuted, kDevices, kEntries };
   static constexpr std::array<std::string_view, kEntries> kKeys = {
-      "watch.problems", "watch.clients", "watch.settings", "watch.refuted"};
+      "watch.problems", "watch.clients", "watch.settings", "watch.refuted", "watch.devices"};
 
   struct Report {
     std::string name{};
@@ -113,6 +118,7 @@ class Watch {
   auth::CreationWatch creations_;
   Tracker tracker_;
   Fleets fleets_;
+  DeviceCertificates devices_;
   Refutations refutations_;
   std::array<std::string, kEntries> own_;
   Report told_;

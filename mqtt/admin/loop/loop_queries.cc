@@ -342,6 +342,9 @@ Part LoopQueries::part(const ForgetClients& command, const std::string& resume) 
   broker_.traffic().erase(command.tenant, [&match](const broker::Sampler::Sample& one) {
     return match.has_any(one.client_id, {}, one.topic);
   });
+  std::erase_if(broker_.traffic().certificates(), [&](const auth::ShownCertificate& one) {
+    return one.tenant == command.tenant && match.has_client(one.client_id, one.user);
+  });
   broker_.rights().denials().forget_if([&](const broker::Denial& one) {
     return one.tenant == command.tenant && match.has_any(one.client_id, one.user, one.topic);
   });

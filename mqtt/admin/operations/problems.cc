@@ -5,6 +5,7 @@
 #include "config/base/duration.h"
 #include "mqtt/admin/operations/views.h"
 #include "mqtt/auth/identity.h"
+#include "mqtt/problems/ends.h"
 #include "mqtt/problems/watch.h"
 
 namespace skald::admin {
@@ -86,7 +87,8 @@ void add_problems(const problem::Watch& watch, ClusterStatus& status) {
     if (!node.connected) continue;
     const auto sees = [&](Kind kind) {
       return std::ranges::any_of(watch.problems(), [&](const problem::Problem& one) {
-        return one.key.kind == kind && std::ranges::count(one.nodes, node.id) > 0;
+        return one.key.kind == kind && std::ranges::count(one.nodes, node.id) > 0 &&
+               (kind != Kind::certificate_expires || problem::is_of_file(one.key));
       });
     };
     node.reload_failed = sees(Kind::reload_failed);

@@ -145,6 +145,7 @@ LoopReport report_of(BrokerParts& parts, bool as_changes) {
   report.most_affected = std::exchange(parts.loop.workspace.most_affected, {});
   note_awaited_receivers(parts);
   report.symptoms = parts.loop.workspace.symptoms.take();
+  report.certificates = std::exchange(parts.traffic.certificates(), {});
   parts.filters.look(report.symptoms);
   parts.loop.stats.take_from(parts.loop.dispatch.drops());
   parts.loop.stats.report(report, as_changes);

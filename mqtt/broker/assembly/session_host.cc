@@ -68,6 +68,13 @@ void SessionHost::accept_session(Connection& connection, const inbox::SessionSta
   session.set_restricted(loop_.rights.restricts(connection));
   loop_.dispatch.add(session, connection.session_id);
   if (!connection.peer().own) parts_.traffic.connected(tenant, session.client_id());
+  if (auto shown = connection.certificate()) {
+    const auth::Identity& who = *connection.identity();
+    const bool names_user = who.signed_ms == shown->issued_ms;
+    parts_.traffic.logged_in({who.tenant, session.client_id(), who.user,
+                              names_user ? who.user : who.user + " " + shown->subject,
+                              static_cast<std::int64_t>(shown->issued_ms / 1000), shown->ends_s});
+  }
   loop_.node.client_log.accepted(loop_.now_ms, connection, connection.identity()->user, clean);
   if (state == nullptr) return;
   parts_.sys.resume(connection);

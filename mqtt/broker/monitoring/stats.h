@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "config/base/stat.h"
+#include "mqtt/auth/shown_certificate.h"
 #include "mqtt/broker/monitoring/events.h"
 #include "mqtt/session/session.h"
 #include "mqtt/tenant/share.h"
@@ -61,7 +62,8 @@ struct LoopReport {
   EventCounts events{};
   // The clients and queues that have lost the most messages since the previous report.
   session::MostAffected most_affected;
-  std::vector<problem::Symptom> symptoms;  // since the previous report
+  std::vector<problem::Symptom> symptoms;            // since the previous report
+  std::vector<auth::ShownCertificate> certificates;  // likewise
   std::uint64_t connections = 0;
   std::uint64_t connections_total = 0;
 };

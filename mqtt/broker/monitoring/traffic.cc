@@ -54,9 +54,16 @@ void Traffic::connected(std::string_view tenant, std::string_view client_id) {
   if (!last_->second.connects.skips(0)) add(last_->second.connects, client_id, {}, 0);
 }
 
+void Traffic::logged_in(auth::ShownCertificate shown) {
+  certificate_bytes_ = (certificates_.empty() ? 0 : certificate_bytes_) + shown.bytes();
+  if (certificate_bytes_ <= auth::ShownCertificate::kUnreportedBytes)
+    certificates_.push_back(std::move(shown));
+}
+
 void Traffic::forget(absl::FunctionRef<bool(std::string_view)> is_gone) {
   pool_.erase_owners(is_gone);
   values_.forget(is_gone);
+  std::erase_if(certificates_, [&](const auto& one) { return is_gone(one.tenant); });
   std::erase_if(tenants_, [&](const auto& one) { return is_gone(one.first); });
   last_name_ = nullptr;
 }

@@ -16,6 +16,7 @@
 #include <string_view>
 #include <vector>
 
+#include "mqtt/auth/shown_certificate.h"
 #include "mqtt/broker/monitoring/last_values.h"
 #include "mqtt/broker/monitoring/sampler.h"
 
@@ -50,6 +51,9 @@ class Traffic {
   void keep_value(const auth::IdentityRef& publisher, std::string_view client_id,
                   const mqtt::PublicationView& publication);
   void connected(std::string_view tenant, std::string_view client_id);
+  /// Keeps it for the loop's next report, up to ShownCertificate::kUnreportedBytes.
+  void logged_in(auth::ShownCertificate shown);
+  std::vector<auth::ShownCertificate>& certificates() { return certificates_; }
   void forget(absl::FunctionRef<bool(std::string_view tenant)> is_gone);
   /// Forgets these samples of the tenant, and all its last values.
   void erase(std::string_view tenant, Sampler::Test is_erased);
@@ -82,6 +86,8 @@ class Traffic {
   std::size_t capacity_ = kBytesMax;
   tenant::FairPool<const Sampler*, Charged> pool_{tenant::GivesWay::oldest, kBytesMax};
   LastValues values_{kBytesMax};
+  std::vector<auth::ShownCertificate> certificates_;
+  std::size_t certificate_bytes_ = 0;
 };
 
 /// The estimate for one client, topic or branch of topics.

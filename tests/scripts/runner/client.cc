@@ -45,6 +45,13 @@ Client::Client(std::string name, sim::MqttNode& node, std::uint16_t loop, Words&
       certificate_(words.option("--certificate")),
       is_manual_(words.flag("--manual")),
       shows_limits_(words.flag("--show-limits")) {
+  if (const auto ends = words.option("--ends-in")) {
+    const auto ms = [](const std::string& text) { return Words::duration_in(text) / 1000; };
+    const std::uint64_t ends_ms = node.machine_clock().wall_us() / 1000 + ms(*ends);
+    dates_ = {"CN=" + certificate_.value_or(name_), "CN=authority",
+              static_cast<std::int64_t>(ends_ms / 1000),
+              ends_ms - ms(words.option("--life").value_or("365d"))};
+  }
   const bool sends_connect = !words.flag("--silent");
   loop = words.number<std::uint16_t>("--loop").value_or(loop);
   choose_listener(words);

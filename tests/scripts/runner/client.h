@@ -38,6 +38,7 @@ class Client final : private sim::MqttClientEnd {
   void on_bytes(std::string_view bytes) override;
   void on_closed() override;
   std::optional<std::string> certified_user() const override { return certificate_; }
+  std::optional<broker::ClientCertificate> certificate() const override { return dates_; }
   broker::Peer peer() const override { return peer_; }
 
   void choose_listener(Words& words);
@@ -57,6 +58,7 @@ class Client final : private sim::MqttClientEnd {
   sim::MqttNode& node_;
   broker::Peer peer_;
   std::optional<std::string> certificate_;
+  std::optional<broker::ClientCertificate> dates_;
   codec::Version version_ = codec::Version::v5;
   bool is_manual_ = false;
   bool shows_limits_ = false;

@@ -120,6 +120,7 @@ class MqttClientEnd {
   virtual config::Anonymous listener() const { return config::Anonymous::standard; }
   /// The name in the client's certificate, as "tenant/user".
   virtual std::optional<std::string> certified_user() const { return std::nullopt; }
+  virtual std::optional<broker::ClientCertificate> certificate() const { return std::nullopt; }
   /// See broker::Peer::own.
   virtual auth::IdentityRef own_identity() const { return nullptr; }
   virtual broker::Peer peer() const {

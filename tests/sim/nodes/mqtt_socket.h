@@ -48,6 +48,7 @@ class MqttSocket final : public broker::ClientTransport {
   bool separate_segments() override { return around_.number % 2 == 0; }
   std::size_t segment_bytes() const override { return 536; }
   void introduce(broker::Peer&, std::optional<std::string>& user) override { user = user_; }
+  std::optional<broker::ClientCertificate> certificate() const override { return certificate_; }
   bool has_ended() const override { return closed_ && sent_.empty(); }
   void end_output() override { close_to_client(); }
   void end() override;
@@ -64,6 +65,7 @@ class MqttSocket final : public broker::ClientTransport {
   std::shared_ptr<int> alive_ = std::make_shared<int>(0);
   MqttClientEnd* client_;  // null once the client has closed, or has seen the broker's close
   const std::optional<std::string> user_ = client_->certified_user();
+  const std::optional<broker::ClientCertificate> certificate_ = client_->certificate();
   Random random_;
   // From the client:
   std::deque<char> sent_;  // written by the client, not yet read by the broker

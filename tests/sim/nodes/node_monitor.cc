@@ -22,6 +22,7 @@ void MqttNode::Monitor::take(auto report) {
   node_.post(kControl, [this, report = std::move(report), epochs = node_.epochs_]() mutable {
     if (epochs != node_.epochs_) return;
     watch_.add(std::move(report.symptoms));
+    if constexpr (requires { report.certificates; }) watch_.add(std::move(report.certificates));
     if (!statistics_->take(std::move(report))) return;
     admin::NodeStats own;
     own.failed_logins = node_.failed_logins_;
