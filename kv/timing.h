@@ -226,6 +226,13 @@ inline constexpr std::uint64_t kCallItselfUs = 60'000'000;
 inline constexpr std::uint64_t kForgetAddressUs = 3'600'000'000;
 /// A starting node adopts the time of the others if its own differs by more than this.
 inline constexpr std::uint64_t kMaxClockDifferenceMs = 500;
+/// A start believes this much time since the newest stamp without a witness. These three are in
+/// node time, which `cluster.time_scale` does not slow down (mqtt/node/start_clock.h).
+inline constexpr std::uint64_t kBelievedGapMs = 30 * kDayMs;
+/// Wall clocks witness each other within this distance; they drift while their machines are off.
+inline constexpr std::uint64_t kClocksAgreeMs = 3'600'000;
+/// The dist range gets a stamp at least this often, so that idle time is not taken for a gap.
+inline constexpr std::uint64_t kIdleStampMs = 3'600'000;
 
 // -- Node time while a node runs (gossip/node_time.h, balancers/cluster/clocks.h)
 

@@ -1,4 +1,4 @@
-// Safety checks of the node lifecycle, numbered 481 to 499. A test build can switch each one off
+// Safety checks of the node lifecycle, numbered 481 to 499 and from 901. A test build can switch each one off
 // (config/base/guard.h), to prove that the `members` simulation notices.
 #pragma once
 
@@ -15,7 +15,13 @@ namespace skald::node {
   X(487, LostLogNeverVotes, "a node whose log is damaged opens no store", "P13")              \
   X(924, ApartNeverServes, "a node that is outdated or ahead does not serve", "P17")          \
   X(491, SetClockRemembered, "a start allows for a wall clock that was set ahead", "I1")      \
-  X(492, LateInDoubt, "a start never takes a time beyond the wall clock", "I1")
+  X(492, LateInDoubt, "a start never takes a time beyond the wall clock", "I1")               \
+  X(901, LongGapIsOneDay, "a gap above 30 days without a witness counts as a day", "I1")      \
+  X(902, WitnessCounts, "a long gap counts if the clocks of a majority agree", "I1")          \
+  X(903, LowerMedian, "a cold start takes the lower median of the voters' clocks", "I1")      \
+  X(904, NoGapFromUnset, "a gap from the stamp of an unset clock counts as nothing", "I1")    \
+  X(905, UnsetIsNotStored, "an unset clock does not change the stored difference", "I1")      \
+  X(906, RestOfGapStored, "the rest of a gap joins the stored difference", "I1")
 
 SKALD_MAKE_GUARDS(SKALD_NODE_GUARDS)
 

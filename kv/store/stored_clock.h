@@ -1,0 +1,18 @@
+// What a data directory keeps about the machine's clock, in its file CLOCK. The rules are in
+// mqtt/node/start_clock.h.
+#pragma once
+
+#include <cstdint>
+
+namespace skald::store {
+
+struct StoredClock {
+  /// How far the wall clock was ahead of node time; negative if it was behind.
+  std::int64_t ahead_ms = 0;
+  /// The node time until which the clock is in doubt, because a start did not believe it.
+  std::uint64_t doubt_until_ms = 0;
+
+  bool operator==(const StoredClock&) const = default;
+};
+
+}  // namespace skald::store
