@@ -88,12 +88,6 @@ bool is_outdated(const Hello& node, const Hello& witness) {
          SKALD_GUARD(Guard::kOutdatedRefused);
 }
 
-bool takes_time_of(const Hello& ours, const Hello& theirs, bool one_serves) {
-  const bool knows_better = !one_serves && theirs.is_set_back && theirs.clock_ms < ours.clock_ms;
-  return (theirs.has_epoch || knows_better) && !ours.has_epoch &&
-         apart(ours, theirs) > timing::kMaxClockDifferenceMs * ours.time_scale;
-}
-
 std::string common_name(const std::string& env, const std::string& node) {
   return env + "/" + node;
 }

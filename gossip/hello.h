@@ -35,9 +35,11 @@ struct Hello {
   /// The sender's node time when the hello was sent, set by the network layer. It is 0 if the hello
   /// is too stale to be used for comparing clocks.
   std::uint64_t clock_ms = 0;
-  bool has_epoch = false;  ///< the node serves or is about to; set by the network
-  /// The sender began with a stored difference from its wall clock; set by the network.
-  bool is_set_back = false;
+  // The network sets these four, too (mqtt/node/start_clock.h).
+  bool has_time = false;              ///< `clock_ms` is the time of the cluster
+  std::uint64_t wall_ms = 0;          ///< the machine's raw wall clock; 0 from release 1.2.0
+  std::int64_t stored_ahead_ms = 0;   ///< the difference that the sender found at its start
+  bool is_clock_trusted = false;      ///< it was started with `--trust-clock`
   std::uint64_t accounts_digest = 0;  ///< digest of users, rights and tenants
   config::Endpoint address;           ///< the address at which to dial the node
   /// Addresses of the other nodes that the sender knows, set by the network.
@@ -78,15 +80,6 @@ Verdict judge_hello(const Hello& ours, const Hello& theirs, const Acquaintance& 
 /// True if `node` runs on an outdated data directory, because `witness` has already seen a newer
 /// state of it.
 bool is_outdated(const Hello& node, const Hello& witness);
-
-/// True if this node should adopt the other node's time. A node that does not serve yet adopts the
-/// time of a serving node if their clocks are too far apart. The limit is
-/// timing::kMaxClockDifferenceMs times the time scale.
-///
-/// Until it has heard of a serving node (`one_serves`), it also adopts the earlier time of a node
-/// with Hello::is_set_back. Otherwise a node that is new, or was down while the clocks were set,
-/// would make things expire early when all nodes start at once.
-bool takes_time_of(const Hello& ours, const Hello& theirs, bool one_serves = false);
 
 /// Every node's certificate contains this DNS name. The common name identifies the node.
 inline constexpr char kNodeDnsName[] = "node.skald";

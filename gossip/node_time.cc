@@ -21,7 +21,7 @@ std::uint64_t NodeTime::read(std::uint64_t boot_us) {
   const std::uint64_t gap_us = boot_us - span_.until_us;
   std::uint64_t counted_us = gap_us;
   if (!has_witnesses_) {
-    if (gap_us > 30 * timing::kDayMs * 1000 && SKALD_GUARD(Guard::kLongJumpCut))
+    if (gap_us > timing::kBelievedGapMs * 1000 && SKALD_GUARD(Guard::kLongJumpCut))
       counted_us = timing::kDayMs * 1000;
   } else if (gap_us >= timing::kClockJumpUs * time_scale_ && SKALD_GUARD(Guard::kJumpHeld)) {
     counted_us = 0;

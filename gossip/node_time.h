@@ -23,7 +23,7 @@ struct TimeReading {
   std::uint64_t held_us = 0;  ///< the jumps that it holds back
   std::uint64_t steps = 0;    ///< counts its jumps and steps; each one voids older comparisons
   std::uint64_t wall_ms = 0;  ///< the machine's wall clock
-  bool is_settled = false;    ///< the node has begun to serve
+  bool is_settled = false;    ///< the node has the time of its cluster
 };
 
 struct TimeCorrection {

@@ -56,6 +56,13 @@ struct StoreReady {
   std::vector<range::Descriptor> ranges;
 };
 
+/// Store -> node, until node time is settled: see host::Untimed.
+struct StoreUntimed {
+  StoreKind store = StoreKind::dist;
+  std::uint64_t stamp_us = 0;
+  std::vector<NodeId> voters;
+};
+
 /// Node -> cluster: the cluster id is stored in the data directory and may be announced.
 struct ClusterSettled {};
 

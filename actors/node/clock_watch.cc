@@ -1,39 +1,40 @@
 #include "actors/node/clock_watch.h"
 
-#include <cstdlib>
-
 #include "actors/process/log.h"
 
 namespace skald::actors {
 
-Status ClockWatch::begin(store::DataDirectory& directory) {
-  const Result<WallTime> stored = directory.read_clock();
-  if (!stored)
-    return stored.error().is_damage ? Status() : stored.error();  // the start knows of it
-  directory_ = &directory;
-  difference_ = node::ClockDifference(*stored);
-  const std::uint64_t wall_ms = clock_.now_ms();
-  clock_.set_back((wall_ms - difference_.at_start(wall_ms)) * 1000);
+Status ClockWatch::begin(store::DataDirectory* directory, node::StartClock::Start start) {
+  if (directory != nullptr) {
+    const Result<store::StoredClock> stored = directory->read_clock();
+    if (!stored && !stored.error().is_damage) return stored.error();  // the start knows of damage
+    if (stored) {
+      directory_ = directory;
+      start.stored = *stored;
+    }
+    start.has_run = directory->in_use();
+  }
+  core_ = node::StartClock(start);
+  const node::ClockReading own = core_.own(Clock::wall_ms());
+  if (own.node_ms() != own.wall_ms) clock_.set(own.node_ms() * 1000);
+  clock_.begin(own.stored_ahead_ms, own.is_trusted);
   return {};
 }
 
-void ClockWatch::look() {
-  if (clock_.awaits_verdict()) return;
-  const bool has_changed = difference_.read(Clock::wall_ms(), clock_.now_ms());
-  const WallTime wall = difference_.wall_time();
-  Clock::set_wall_time(wall);
-  if (directory_ != nullptr && clock_.is_settled() && difference_.is_to_be_stored()) {
-    const Status written = directory_->write_clock(wall);
-    if (written) difference_.stored();
-    if (!written && !has_failed_) {
-      log_error("{}; until this succeeds, a restart may expire sessions and messages early",
-                written.error().message);
-    }
-    has_failed_ = !written;
-  }
-  if (!has_changed) return;
-  log_info("the machine's clock is {} s {} node time; times of day follow it, and expiry does not",
-           (std::abs(wall.ahead_ms) + 500) / 1000, wall.ahead_ms < 0 ? "behind" : "ahead of");
+bool ClockWatch::look(bool have_stores_started) {
+  if (clock_.is_settled() && clock_.awaits_verdict()) return false;
+  for (const auto& [node, heard] : clock_.take_heard()) core_.hear(heard.hello, heard.monotonic_us);
+  const auto write = [this](const store::StoredClock& next) {
+    return directory_ == nullptr ? Status() : directory_->write_clock(next);
+  };
+  const node::StartClock::Now now{Clock::wall_ms(), clock_.now_us(), Clock::monotonic_us()};
+  if (const auto by_us = core_.look(now, have_stores_started, write))
+    clock_.set(clock_.now_us() + static_cast<std::uint64_t>(by_us));
+  Clock::set_wall_time(core_.wall_time());
+  for (const Notice& notice : core_.take_notices()) log_notice(notice);
+  if (clock_.is_settled() || !core_.is_settled()) return false;
+  clock_.settle();
+  return true;
 }
 
 }  // namespace skald::actors

@@ -1,10 +1,10 @@
-// Notices when the wall clock is set, and keeps the difference in the data directory. The rules are
-// in mqtt/node/clock_difference.h. Only the main thread uses it.
+// Runs node::StartClock: sets node time at a start, notices when the wall clock is set, and keeps
+// the difference in the data directory. Only the main thread uses it.
 #pragma once
 
 #include "actors/process/clock.h"
 #include "kv/store/data_directory.h"
-#include "mqtt/node/clock_difference.h"
+#include "mqtt/node/start_clock.h"
 
 namespace skald::actors {
 
@@ -13,16 +13,16 @@ class ClockWatch {
   explicit ClockWatch(Clock& clock) : clock_(clock) {}
 
   /// Applies the stored difference, before any store or network runs. Fails if it cannot be read.
-  /// `directory` must outlive this object.
-  Status begin(store::DataDirectory& directory);
-  /// Call this several times a second. A write that fails is logged, and tried again.
-  void look();
+  /// `directory` must outlive this object; it is null if the node keeps all data in memory.
+  Status begin(store::DataDirectory* directory, node::StartClock::Start start);
+  /// See StartClock::look(). Returns true if node time has just been settled.
+  bool look(bool have_stores_started);
+  node::StartClock& core() { return core_; }
 
  private:
   Clock& clock_;
-  store::DataDirectory* directory_ = nullptr;  // null: the node keeps all data in memory
-  node::ClockDifference difference_;
-  bool has_failed_ = false;
+  store::DataDirectory* directory_ = nullptr;
+  node::StartClock core_;
 };
 
 }  // namespace skald::actors

@@ -104,7 +104,7 @@ class Node {
     divide_descriptors(config.options);
   }
 
-  Status start() {
+  Status start(bool trusts_clock) {
     auto users = load_users(state_.options);
     if (!users) return users.error();
     state_.users = std::move(*users);
@@ -115,6 +115,11 @@ class Node {
     if (Status opened = open_client_ports(); !opened) return opened;
     if (Status opened = open_admin_port(); !opened) return opened;
     if (Status opened = open_directory(); !opened) return opened;
+    if (Status read = clock_watch_.begin(
+            data_.get(),
+            {.is_trusted = trusts_clock, .time_scale = state_.options.cluster.time_scale});
+        !read)
+      return read;
     if (state_.options.cluster.port == 0) {
       lifecycle_.emplace(node::Start{});
     } else if (Status opened = open_cluster(); !opened) {
@@ -312,7 +317,13 @@ class Node {
             },
             [this](StoreReady& store) {
               state_.ranges[index(store.store)] = std::move(store.ranges);
-              lifecycle_->store_started(store.ended, store.stamp_us);
+              clock_watch_.core().on_stamp(store.stamp_us);
+              lifecycle_->store_started(store.ended);
+            },
+            [this](StoreUntimed& store) {
+              clock_watch_.core().on_stamp(store.stamp_us);
+              if (store.store == StoreKind::dist)
+                clock_watch_.core().on_voters(std::move(store.voters));
             },
             [this](const EndEpochEverywhere&) { lifecycle_->last_epoch_ended(); },
             [this](EpochEnded) { lifecycle_->epoch_ended(); },
@@ -321,7 +332,9 @@ class Node {
 
   /// Passes the time and the state of leases, disks and quorums to the lifecycle.
   void watch() {
-    if (!starts_again_) clock_watch_.look();
+    if (!starts_again_ && clock_watch_.look(lifecycle_->have_stores_started()) && network_)
+      network_->counted();  // sends a new hello
+    const node::StartClock& clock = clock_watch_.core();
     if (log_writer_ && !is_stopping_) files_.look();
     if (log_writer_) state_.disk.note(log_writer_->log().soundness());
     if (!is_stopping_) data_.look();
@@ -337,7 +350,10 @@ class Node {
          .disk_is_low = disk_watch_.is_low(state_.options.node, files_.free_bytes()),
          .quorums_stay = state_.margin >= 0,
          .is_damaged = state_.disk.get().is_damaged(),
-         .is_apart = state_.disk.get().is_apart()});
+         .is_apart = state_.disk.get().is_apart(),
+         .has_time = clock.is_settled(),
+         .clock_in_doubt = clock.is_in_doubt() || Clock::is_contradicted(),
+         .has_uncounted_gap = clock.has_uncounted_gap()});
     for (const Notice& notice : lifecycle_->take_notices()) log_notice(notice);
     state_.lifecycle = lifecycle_->state();
     for (const Notice& notice : state_.budgets.measure(
@@ -425,8 +441,7 @@ class Node {
     if (state_.options.node.data_dir.empty()) return {};
     files_.begin(state_.options.node.data_dir, state_.options.node.disk_reserve_bytes);
     state_.disk_room = [this] { return files_.room(); };
-    if (Status opened = data_.open(); !opened) return opened;
-    return clock_watch_.begin(*data_.get());
+    return data_.open();
   }
 
   Status open_cluster() {
@@ -526,16 +541,6 @@ class Node {
   }
 
   void begin_epoch() {
-    // Advance the clock to the time stamp of the newest stored command. Time in a range never goes
-    // backwards. If our clock were behind, the range's time would stand still, and nothing would
-    // expire until the clock caught up.
-    const std::uint64_t behind_us = state_.clock.not_before(lifecycle_->newest_stamp_us());
-    if (behind_us > 1'000'000) {
-      log_warning(
-          "the clock is {} s behind the newest stored time; continuing from the stored time",
-          behind_us / 1'000'000);
-    }
-    state_.clock.settle();
     state_.epoch.number = lifecycle_->begin_epoch(state_.clock.now_ms());
     const LivenessEpoch before{state_.epoch.node, EpochNumber{state_.epoch.number.value - 1}};
     for (const caf::actor& store : stores()) core_.send(store, EndEpochEverywhere{before});
@@ -698,7 +703,7 @@ Status serve(Node& node, const Reload& reload, ServiceManager& manager) {
 }  // namespace
 
 int run_node(const config::Loaded& config, const Reload& reload, WatchedFiles& files,
-             const Supervision& supervision) {
+             const Supervision& supervision, bool trusts_clock) {
   hold_signals();
   const config::Options& options = config.options;
   if (const Status logs = start_logging(options.log, options.node.name); !logs) {
@@ -711,7 +716,7 @@ int run_node(const config::Loaded& config, const Reload& reload, WatchedFiles& f
   std::optional<config::Loaded> newer;
   for (std::string occasion;;) {
     std::optional<Node> node(std::in_place, newer ? *newer : config, files, manager, occasion);
-    Status outcome = node->start();
+    Status outcome = node->start(std::exchange(trusts_clock, false));
     if (outcome) {
       manager.ready();
       outcome = serve(*node, reload, manager);

@@ -20,8 +20,8 @@ using Reload = std::function<Result<config::Loaded>()>;
 /// The configuration is reloaded on SIGHUP, on `skald ctl reload`, and when one of `files` changes.
 /// The node then calls `reload`, and applies the new users, permissions, tenants, limits and log
 /// level. On any error, it keeps all old settings. SIGRTMIN reopens the log file. The node reports
-/// its state to the service manager, if there is one.
+/// its state to the service manager, if there is one. `trusts_clock` is `--trust-clock`.
 int run_node(const config::Loaded& config, const Reload& reload, WatchedFiles& files,
-             const Supervision& supervision = {});
+             const Supervision& supervision = {}, bool trusts_clock = false);
 
 }  // namespace skald::actors

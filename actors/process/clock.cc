@@ -2,6 +2,7 @@
 
 #include <cstdlib>
 #include <ctime>
+#include <utility>
 
 #include "config/base/fail_point.h"
 
@@ -21,7 +22,7 @@ std::int64_t wall_us() {
 
 }  // namespace
 
-Clock::Clock() { take_over(static_cast<std::uint64_t>(wall_us())); }
+Clock::Clock() { set(static_cast<std::uint64_t>(wall_us())); }
 
 std::uint64_t Clock::monotonic_us() { return static_cast<std::uint64_t>(read_us(CLOCK_BOOTTIME)); }
 
@@ -54,24 +55,29 @@ void Clock::steer(const gossip::Steering& steering) {
   publish();
 }
 
-std::uint64_t Clock::not_before(std::uint64_t us) {
+void Clock::set(std::uint64_t us) {
   const std::lock_guard lock(changing_);
-  const std::uint64_t jump_us = time_.not_before(monotonic_us(), us);
+  settled_ ? void(time_.not_before(monotonic_us(), us)) : time_.set(monotonic_us(), us);
   publish();
-  return jump_us;
 }
 
-bool Clock::take_over(std::uint64_t us) {
-  const std::lock_guard lock(changing_);
-  if (settled_) return false;
-  time_.set(monotonic_us(), us);
-  publish();
-  return true;
+void Clock::add_to(gossip::Hello& ours) const {
+  ours.has_time = is_settled();  // first, because node time may be anything until it is true
+  ours.clock_ms = now_ms();
+  ours.wall_ms = wall_ms();
+  ours.stored_ahead_ms = stored_ahead_ms_;
+  ours.is_clock_trusted = is_trusted_;
 }
 
-void Clock::settle() {
+void Clock::hear(const gossip::Hello& theirs) {
+  if (is_settled() || theirs.clock_ms == 0) return;
   const std::lock_guard lock(changing_);
-  settled_ = true;
+  heard_[theirs.node] = {theirs, monotonic_us()};
+}
+
+std::map<NodeId, Clock::Heard> Clock::take_heard() {
+  const std::lock_guard lock(changing_);
+  return std::exchange(heard_, {});
 }
 
 std::uint64_t Clock::now_ms() const { return now_us() / 1000; }

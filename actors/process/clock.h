@@ -1,22 +1,18 @@
 // Node time (design.md section 4): the wall clock at startup plus the CLOCK_BOOTTIME elapsed since
 // then, as gossip/node_time.h corrects it.
 //
-// Node time ignores later jumps of the wall clock. It is adjusted in three cases before the node
-// serves:
-// * It is set back if the wall clock was ahead of it in the last run
-//   (mqtt/node/clock_difference.h).
-// * It is advanced to the newest stored time stamp, because a machine without a clock battery may
-//   start in 1970.
-// * It adopts the time of the nodes that already serve, because stored deadlines are based on their
-//   time.
+// Node time ignores later jumps of the wall clock. Before the node stamps anything, ClockWatch sets it
+// to the time of the cluster (mqtt/node/start_clock.h).
 // The broker reads clocks only here.
 #pragma once
 
 #include <atomic>
 #include <cstdint>
+#include <map>
 #include <mutex>
 
 #include "config/base/wall_time.h"
+#include "gossip/hello.h"
 #include "gossip/node_time.h"
 
 namespace skald::actors {
@@ -25,22 +21,26 @@ class Clock {
  public:
   Clock();
 
-  /// Advances node time to at least `us`, and returns the size of the jump in microseconds. Because
-  /// time may jump, call this before serving any client.
-  std::uint64_t not_before(std::uint64_t us);
-  /// Sets node time back by the stored difference. Call it before other threads read the clock.
-  void set_back(std::uint64_t us) {
-    take_over(now_us() - us);
-    is_set_back_ = us > 0;
+  struct Heard {
+    gossip::Hello hello;
+    std::uint64_t monotonic_us = 0;  ///< at its arrival
+  };
+
+  /// Sets node time to `us`. After settle(), it only moves forwards.
+  void set(std::uint64_t us);
+  /// From now on the node may stamp commands, and other nodes may take its time.
+  void settle() { settled_ = true; }
+  bool is_settled() const { return settled_; }
+  /// Sets what hellos tell of this start. Call it before other threads read the clock.
+  void begin(std::int64_t stored_ahead_ms, bool is_trusted) {
+    stored_ahead_ms_ = stored_ahead_ms;
+    is_trusted_ = is_trusted;
   }
-  bool is_set_back() const { return is_set_back_; }
-  /// Sets node time to `us`, forwards or backwards. Once settle() has been called, does nothing and
-  /// returns false.
-  bool take_over(std::uint64_t us);
-  /// Called when this node begins to serve (starts a liveness epoch). From then on, node time only
-  /// moves forward.
-  void settle();
-  bool is_settled() const { return settled_.load(std::memory_order_relaxed); }
+  /// Fills in the fields about clocks.
+  void add_to(gossip::Hello& ours) const;
+  /// Until settle(), keeps the newest hello of each node for take_heard().
+  void hear(const gossip::Hello& theirs);
+  std::map<NodeId, Heard> take_heard();
   gossip::TimeReading reading() const;
   void steer(const gossip::Steering& steering);
   /// See gossip::NodeTime::unjudged_until_us().
@@ -58,6 +58,7 @@ class Clock {
   static std::uint64_t wall_ms();
   /// The time of day to show and to record: wall_ms(), unless most voters contradict it.
   std::uint64_t time_of_day_ms() const;
+  static bool is_contradicted() { return others_ahead_ms_ != kOwnWall; }
   /// Converts a node time that leaves the process, likewise. ClockWatch keeps it current.
   static WallTime wall_time() {
     const std::int64_t others_ms = others_ahead_ms_.load(std::memory_order_relaxed);
@@ -84,10 +85,12 @@ class Clock {
   static inline std::atomic<std::int64_t> others_ahead_ms_ = kOwnWall;
   static inline std::uint64_t time_scale_ = 1;
   static inline std::atomic<std::int64_t> wall_ahead_ms_ = 0;
-  bool is_set_back_ = false;
+  std::int64_t stored_ahead_ms_ = 0;
+  bool is_trusted_ = false;
   mutable std::mutex changing_;
-  mutable gossip::NodeTime time_;      // under changing_
-  std::atomic<bool> settled_ = false;  // written under changing_
+  mutable gossip::NodeTime time_;  // under changing_
+  std::map<NodeId, Heard> heard_;  // likewise
+  std::atomic<bool> settled_ = false;
   // Copies from time_.
   mutable std::atomic<std::uint64_t> until_us_, floor_us_, unjudged_until_us_;
   mutable std::atomic<std::int64_t> offset_us_;

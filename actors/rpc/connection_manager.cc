@@ -115,7 +115,7 @@ Handlers ConnectionManager::make_handlers() {
             hello_.cluster = changed.cluster.value_or(hello_.cluster);
             hello_.accounts_digest = changed.accounts_digest.value_or(hello_.accounts_digest);
             hello_.counters = counters_.get();
-            hello_changed_ = true;
+            tell_hello();  // at once, because starting nodes wait for the time in it
             for (auto& [node, known] : peers_) {
               gossip::Hello theirs = known.peer->hello();
               // Skip the clock check: this time stamp is stale, and was checked on arrival.
@@ -124,7 +124,10 @@ Handlers ConnectionManager::make_handlers() {
             }
           },
           [this](const PeerFrames& frames) { relays_.hear(frames, loop().awake_us()); },
-          [this](const PeerChanged& change) { relays_.connection_changed(change.node); },
+          [this](const PeerChanged& change) {
+            relays_.connection_changed(change.node);
+            hello_changed_ |= change.connected;  // it may have changed during the handshake
+          },
           [this](const ForgetNode& gone) {
             gone.may_return ? release(gone.node) : forget(gone.node, gone.address);
           },
@@ -147,9 +150,7 @@ void ConnectionManager::taskFailed(kj::Exception&& exception) {
 
 gossip::Hello ConnectionManager::ours() {
   gossip::Hello hello = hello_;
-  hello.clock_ms = clock_.now_ms();
-  hello.has_epoch = clock_.is_settled();
-  hello.is_set_back = clock_.is_set_back();
+  clock_.add_to(hello);
   for (const auto& [node, known] : peers_) {
     if (known.peer->is_connected()) hello.members.push_back(known.peer->hello().address);
   }
@@ -167,10 +168,11 @@ Peer* ConnectionManager::meet(const gossip::Hello& theirs, const Connection& con
   const auto known = peers_.find(theirs.node);
   const gossip::Verdict verdict = judge_hello(
       hello_, theirs,
-      {.forgery = tls_ == nullptr
-                      ? std::string()
-                      : gossip::judge_common_name(
-                            net::common_name_of(SSL_get0_peer_certificate(connection.tls())), theirs),
+      {.forgery =
+           tls_ == nullptr
+               ? std::string()
+               : gossip::judge_common_name(
+                     net::common_name_of(SSL_get0_peer_certificate(connection.tls())), theirs),
        .is_removed = removed_.contains(theirs.node),
        .has_twin = known != peers_.end() && known->second.peer->hello().process != theirs.process &&
                    known->second.peer->is_alive()});
@@ -284,7 +286,7 @@ void ConnectionManager::learn(const gossip::Hello& theirs) {
     counters.learn(theirs.node, theirs.process, theirs.counters);
     hello_.counters = counters;
   });
-  take_time_of(theirs);
+  clock_.hear(theirs);
   gossip::Hello now = hello_;
   now.clock_ms = clock_.now_ms();
   for (const gossip::Difference& one : differences(now, theirs)) {
@@ -294,16 +296,6 @@ void ConnectionManager::learn(const gossip::Hello& theirs) {
       log_warning("cluster: {} {}", describe(theirs), one.text);
     }
   }
-}
-
-void ConnectionManager::take_time_of(const gossip::Hello& theirs) {
-  const gossip::Hello now = ours();
-  one_serves_ |= theirs.has_epoch;
-  if (!gossip::takes_time_of(now, theirs, one_serves_)) return;
-  if (!clock_.take_over(theirs.clock_ms * 1000)) return;
-  const auto ahead_ms = static_cast<std::int64_t>(now.clock_ms - theirs.clock_ms);
-  log_warning("cluster: the clock of this node is {} ms {}; it goes on with the time of {}",
-              std::abs(ahead_ms), ahead_ms > 0 ? "ahead" : "behind", describe(theirs));
 }
 
 bool ConnectionManager::is_news(const std::string& whom, const std::string& text) {
@@ -405,14 +397,14 @@ void ConnectionManager::tick() {
   if (!domains_.empty() && now_us >= resolve_us_) {
     for (const auto& [host, domain] : domains_) resolve(domain);
   }
-  // Resend our hello once this node's clock has settled. Nodes that are still starting may need to
-  // set their clocks from it.
-  hello_changed_ |= clock_.is_settled() != had_epoch_;
-  if (std::exchange(hello_changed_, false)) {
-    const gossip::Hello now = ours();
-    had_epoch_ = now.has_epoch;
-    for (auto& [node, known] : peers_) known.peer->tell(now);
-  }
+  if (hello_changed_) tell_hello();
+}
+
+void ConnectionManager::tell_hello() {
+  if (is_ending_ || hang_up_us_ != 0) return;
+  hello_changed_ = false;
+  const gossip::Hello now = ours();
+  for (auto& [node, known] : peers_) known.peer->tell(now);
 }
 
 void ConnectionManager::look_for_relays() {

@@ -82,7 +82,7 @@ class ConnectionManager final : public KjPinned,
   Peer* peer_of(const gossip::Hello& theirs);
   void judge(Peer& peer, const gossip::Hello& theirs);
   void learn(const gossip::Hello& theirs);
-  void take_time_of(const gossip::Hello& theirs);
+  void tell_hello();
   void release(NodeId node);
   void forget(NodeId node, const config::Endpoint& address);
   void renew_tls(std::shared_ptr<SSL_CTX> context);
@@ -101,8 +101,6 @@ class ConnectionManager final : public KjPinned,
 
   Clock& clock_;
   SharedCounters& counters_;
-  bool had_epoch_ = false;   // whether Clock::is_settled() was true when we last sent our hello
-  bool one_serves_ = false;  // another node has said that it has a liveness epoch
   gossip::Hello hello_;
   std::shared_ptr<SSL_CTX> tls_;
   std::shared_ptr<SendQueues> send_queues_;

@@ -62,8 +62,10 @@ void write_hello(const gossip::Hello& hello, schema::Hello::Builder to) {
   to.setTimeScale(hello.time_scale);
   to.setVersion(hello.version);
   to.setClockMs(hello.clock_ms);
-  to.setHasEpoch(hello.has_epoch);
-  to.setIsSetBack(hello.is_set_back);
+  to.setHasTime(hello.has_time);
+  to.setWallMs(hello.wall_ms);
+  to.setStoredAheadMs(hello.stored_ahead_ms);
+  to.setIsClockTrusted(hello.is_clock_trusted);
   to.setAccountsDigest(hello.accounts_digest);
   write_counters(hello.counters, to);
   write_endpoint(hello.address, to.initAddress());
@@ -84,8 +86,10 @@ gossip::Hello read_hello(schema::Hello::Reader from) {
   hello.time_scale = from.getTimeScale();
   hello.version = text(from.getVersion());
   hello.clock_ms = from.getClockMs();
-  hello.has_epoch = from.getHasEpoch();
-  hello.is_set_back = from.getIsSetBack();
+  hello.has_time = from.getHasTime();
+  hello.wall_ms = from.getWallMs();
+  hello.stored_ahead_ms = from.getStoredAheadMs();
+  hello.is_clock_trusted = from.getIsClockTrusted();
   hello.accounts_digest = from.getAccountsDigest();
   hello.counters = read_counters(from);
   hello.address = read_endpoint(from.getAddress());

@@ -26,12 +26,15 @@ struct Hello {  # gossip/hello.h
   accountsDigest @9 :UInt64;
   address @10 :Endpoint;
   members @11 :List(Endpoint);
-  hasEpoch @12 :Bool;
+  hasTime @12 :Bool;
   countAtStart @13 :UInt64;  # gossip/counters.h
   count @14 :UInt64;
   seen @15 :List(SeenCount);
   timeScale @16 :UInt32 = 1;
-  isSetBack @17 :Bool;
+  isSetBack @17 :Bool;  # only release 1.2.0 uses it
+  wallMs @18 :UInt64;
+  storedAheadMs @19 :Int64;
+  isClockTrusted @20 :Bool;
 }
 
 struct SeenCount {

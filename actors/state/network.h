@@ -123,6 +123,7 @@ class Network {
   virtual void set_cluster(std::uint64_t cluster) { static_cast<void>(cluster); }
   /// Tells the other nodes that this node's counter has advanced. They use the counter to detect
   /// whether this node later starts from an outdated data directory (gossip/counters.h).
+  /// The same hello tells them that this node has the time.
   virtual void counted() {}
   /// Called when `node` was removed from the cluster. Ends all connections to it, and stops
   /// dialling its `endpoint`.

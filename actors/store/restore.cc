@@ -18,7 +18,7 @@
 #include "kv/store/files.h"
 #include "kv/timing.h"
 #include "mqtt/broker/restore/restored_sessions.h"
-#include "mqtt/node/clock_difference.h"
+#include "mqtt/node/start_clock.h"
 #include "mqtt/records/state.h"
 #include "mqtt/retain/record.h"
 
@@ -81,7 +81,7 @@ class Restoring {
   explicit Restoring(BackupFile& backup) : backup_(backup) {}
 
   /// Reads and validates the whole file, before anything is written.
-  Status check(std::uint64_t wall_ms, const std::function<bool()>& is_interrupted = {}) {
+  Status check(node::ClockReading clock, const std::function<bool()>& is_interrupted = {}) {
     std::map<StoreKind, std::vector<range::Boundary>> boundaries;
     Status read = backup_.each([&](const range::BackupBlock& block) -> Status {
       if (is_interrupted && is_interrupted()) return Error{"interrupted"};
@@ -117,7 +117,9 @@ class Restoring {
         !range::cover_all_keys(boundaries[StoreKind::retain])) {
       return Error{"the backup lacks a range"};
     }
-    const std::uint64_t now_us = node::ClockDifference(wall_).at_start(wall_ms) * 1000;
+    clock.stored_ahead_ms = wall_.ahead_ms;
+    const std::uint64_t now_us = node::time_at_start(newest_us_ / 1000, {clock}) * 1000;
+    clock_ = node::clock_to_store(clock, now_us / 1000);
     stamp_us_ = std::max(newest_us_ + timing::kRestoreAheadUs, now_us);
     const bool is_one = boundaries[StoreKind::dist] == std::vector{range::Boundary{}};
     return is_one ? Status() : Error{"a later release of Skald has written the backup"};
@@ -152,7 +154,7 @@ class Restoring {
       written = write_restored(std::move(last));
     }
     if (written) written = write_replicas(**log);
-    if (written && wall_.ahead_ms != 0) written = directory.write_clock(wall_);
+    if (written && clock_ != store::StoredClock{}) written = directory.write_clock(clock_);
     stores_.clear();  // close the stores before the directory
     return written;
   }
@@ -271,6 +273,7 @@ class Restoring {
   /// do not contain, from the subscriptions and queues.
   std::uint64_t dist_ = 0;
   std::uint64_t newest_us_ = 0;
+  store::StoredClock clock_;  // for the new directory
   std::uint64_t stamp_us_ = 0;
   WallTime wall_;
   std::uint64_t retained_ = 0;
@@ -292,12 +295,12 @@ Result<BackupContents> verify_backup(const std::string& file,
   BackupFile backup(files, file);
   if (Status s = backup.open(); !s) return s.error();
   Restoring restoring(backup);
-  if (Status s = restoring.check(Clock::wall_ms(), is_interrupted); !s) return s.error();
+  if (Status s = restoring.check({Clock::wall_ms()}, is_interrupted); !s) return s.error();
   return restoring.contents();
 }
 
 Result<BackupContents> restore_backup(const std::string& file, const setup::File& own,
-                                      std::vector<std::string>& notes) {
+                                      bool trusts_clock, std::vector<std::string>& notes) {
   const std::string& data_dir = own.options.node.data_dir;
   store::PosixFileSystem files;
   const Error in_use{data_dir +
@@ -306,7 +309,7 @@ Result<BackupContents> restore_backup(const std::string& file, const setup::File
   BackupFile backup(files, file);
   if (Status s = backup.open(); !s) return s.error();
   Restoring restoring(backup);
-  if (Status s = restoring.check(Clock::wall_ms()); !s) return s.error();
+  if (Status s = restoring.check({Clock::wall_ms(), 0, trusts_clock}); !s) return s.error();
   auto directory = store::DataDirectory::open(files, data_dir, NodeId{random_u64()});
   if (!directory) return directory.error();
   if ((*directory)->in_use() || (*directory)->cluster()) return in_use;

@@ -26,8 +26,8 @@ Result<BackupContents> verify_backup(const std::string& file, std::function<bool
 /// node that then starts with it is the first of a new cluster, which others may join. If the
 /// restore is interrupted, the next start empties the directory. The definitions of `own` replace
 /// those of the backup. Sinks, bridges and a schedule that it lacks are paused, and named in
-/// `notes`.
+/// `notes`. The time since the backup counts as at a start; `trusts_clock` is `--trust-clock`.
 Result<BackupContents> restore_backup(const std::string& file, const setup::File& own,
-                                      std::vector<std::string>& notes);
+                                      bool trusts_clock, std::vector<std::string>& notes);
 
 }  // namespace skald::actors

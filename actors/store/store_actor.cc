@@ -316,6 +316,8 @@ void StoreActor::tell_node(stores::Ready& ready) {
                                        std::move(news->loads), news->stamp_us});
   }
   if (!ready.waits_for.empty()) node_.waits_for.set(ready.waits_for);
+  if (auto& known = ready.untimed)
+    send(setup_->main, StoreUntimed{service_.kind(), known->stamp_us, std::move(known->voters)});
   if (auto& with = ready.started) {
     send(setup_->main,
          StoreReady{service_.kind(), with->ended, with->stamp_us, std::move(with->ranges)});

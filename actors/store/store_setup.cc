@@ -20,6 +20,7 @@ class StoreEnvironment final : public stores::Node {
  private:
   std::uint64_t now_us() const override { return Clock::cluster_us(); }
   std::uint64_t wall_us() const override { return node_.clock.now_us(); }
+  bool has_time() const override { return node_.clock.is_settled(); }
   std::uint64_t silent_us(NodeId node) const override { return node_.network->silent_us(node); }
   LinkState link(NodeId node) const override { return node_.network->link(node, port_of(kind_)); }
   bool network_is_idle() const override { return node_.network->in_idle_mode(); }

@@ -110,6 +110,11 @@ constexpr KindInfo kKinds[] = {
    "The detail has both addresses; the clone's is the one that `skald ctl nodes` does not list.",
    "Stop the clone before you restart a node, and empty its data directory; "
    "docs/guides/recovery.md tells how to rehearse."},
+  {Kind::clock_in_doubt, "clock_in_doubt", Severity::warning, lasting(0),
+   "a node",
+   "Sessions, messages and bans may expire late, and the node rotates no backup out.",
+   "`date -u` on that machine shows its clock; the log of its start tells what was not counted.",
+   "Set the clock if it is wrong; after a real outage, this ends in a day (docs/guides/clocks.md)."},
   {Kind::link_broken, "link_broken", Severity::warning, lasting(10),
    "two nodes",
    "The two nodes reach each other only through a third one, which must not fail.",

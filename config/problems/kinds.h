@@ -29,6 +29,7 @@ enum class Kind : std::uint8_t {
   disk_fails,
   disk_full,
   disk_slow,
+  clock_in_doubt,
   // the cluster
   clone_refused,
   link_broken,

@@ -19,8 +19,10 @@ class Environment {
  public:
   /// A monotonic clock that keeps running while the process is paused.
   virtual std::uint64_t now_us() const = 0;
-  /// Node time, counted from the Unix epoch. It may jump until the node serves.
+  /// Node time, counted from the Unix epoch. It may be anything until has_time().
   virtual std::uint64_t wall_us() const = 0;
+  /// False until node time is settled (mqtt/node/start_clock.h); the store stamps nothing so long.
+  virtual bool has_time() const = 0;
   /// The time since the node last answered; ~0 if it is unreachable. Called only in a cluster.
   virtual std::uint64_t silent_us(NodeId node) const = 0;
   /// Called only in a cluster.

@@ -129,12 +129,24 @@ bool Placement::may_serve(std::uint64_t now_us) const {
          });
 }
 
-std::optional<Started> Placement::started(std::uint64_t now_us) const {
-  if (!may_serve(now_us)) return std::nullopt;
-  Started with;
+Untimed Placement::untimed() const {
+  Untimed known;
   for (const auto& [id, range] : host_->ranges()) {
     if (!range->initialised()) continue;
-    with.stamp_us = std::max(with.stamp_us, range->applier().stamp_us());
+    known.stamp_us = std::max(known.stamp_us, range->applier().stamp_us());
+    if (!range->leads_up_to_date() || !range->descriptor().boundary.start.empty()) continue;
+    for (const range::Replica& one : range->descriptor().replicas) {
+      if (range->raft().config().is_voter(one.id)) known.voters.push_back(node_of(one.store));
+    }
+  }
+  return known;
+}
+
+std::optional<Started> Placement::started(std::uint64_t now_us) const {
+  if (!may_serve(now_us)) return std::nullopt;
+  Started with{{}, untimed().stamp_us, {}};
+  for (const auto& [id, range] : host_->ranges()) {
+    if (!range->initialised()) continue;
     with.ended = std::max(with.ended, range->applier().channels().ended(node_of(host_->store())));
   }
   for (const auto& [id, range] : known_.ranges()) with.ranges.push_back(range);

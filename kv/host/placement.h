@@ -57,6 +57,7 @@ class Placement {
   void announce_soon() { announced_.clear(); }
   /// Returns the report for Ready::started, or nullopt if this store cannot serve clients yet.
   std::optional<Started> started(std::uint64_t now_us) const;
+  Untimed untimed() const;
 
  private:
   Announcement describe() const;

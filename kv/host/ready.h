@@ -60,6 +60,15 @@ struct Started {
   std::vector<range::Descriptor> ranges;
 };
 
+/// What a store knows about the time, while its node has none (Environment::has_time()).
+struct Untimed {
+  std::uint64_t stamp_us = 0;  ///< as in Started
+  /// The voters of its first range, if it leads that and has applied its log. Otherwise empty.
+  std::vector<NodeId> voters;
+
+  bool operator==(const Untimed&) const = default;
+};
+
 /// Identifies a local sender of requests, such as an event loop. The store's owner assigns the
 /// numbers.
 using Requester = std::uint32_t;
@@ -105,6 +114,7 @@ struct Ready {
   std::vector<Finding> findings;  ///< likewise
   std::optional<bool> failing;    ///< true: writes have begun to fail; false: they work again
   std::optional<Announcement> announcement;  ///< to be sent to the stores of all nodes
+  std::optional<Untimed> untimed;            ///< set when it has changed
   /// Set once when the store becomes ready to serve, and once more after each Store::start_again().
   std::optional<Started> started;
   /// If not empty, the store cannot start without an operator, for this reason.

@@ -56,6 +56,14 @@ std::size_t unflushed_bytes(const range::StoreHost& host, const store::DataStore
   return bytes;
 }
 
+/// Members and leaders change without a stamp, so a lost quorum can be recovered without a time.
+bool needs_stamp(const wire::Request& request) {
+  const auto* manage = std::get_if<range::ManageRequest>(&request.body);
+  if (manage == nullptr) return std::holds_alternative<range::DataRequest>(request.body);
+  return !std::holds_alternative<range::ChangeReplicas>(manage->body) &&
+         !std::holds_alternative<range::TransferTo>(manage->body);
+}
+
 }  // namespace
 
 Store::Store(Options options, store::DataStore& data, Environment& environment,
@@ -97,7 +105,7 @@ void Store::start() {
   snapshots_.emplace(*host_, data_, ready_, environment_.wall_us());
   read_clocks();
   maintenance_.begin(*host_, now_ms_);
-  digests_ = Digests(wall_ms_);
+  digests_ = Digests(environment_.wall_us() / 1000);
   if (is_log_only()) ready_.failing = true;
   cut_ms_ = now_ms_;
   tick();
@@ -113,7 +121,16 @@ void Store::stop() {
 
 void Store::read_clocks() {
   now_ms_ = environment_.now_us() / 1000;
+  wall_ms_ = has_time_ ? environment_.wall_us() / 1000 : 0;
+}
+
+bool Store::has_time() {
+  if (has_time_) return true;
+  has_time_ = environment_.has_time() || !SKALD_GUARD(Guard::kNoStampWithoutTime);
+  if (!has_time_) return false;
   wall_ms_ = environment_.wall_us() / 1000;
+  digests_ = Digests(wall_ms_);
+  return true;
 }
 
 void Store::tick_ranges() { host_->tick(environment_.now_us(), environment_.wall_us()); }
@@ -248,12 +265,15 @@ void Store::continue_hand_over() {
 /// Gives the ranges their requests, if the commit interval allows it.
 void Store::pass_requests() {
   if (!requests_.has_local() || !host_) return;
+  const bool may_stamp = has_time();
   const std::uint64_t wall_us = environment_.wall_us();
   // Refresh the wall time, because an Attach command derives a new session's incarnation number
   // from it. A stale time could give the new session a lower number than a previous session had.
   host_->set_wall(wall_us);
   for (wire::Request& request : requests_.take_local(wall_us)) {
-    if (auto* data = std::get_if<range::DataRequest>(&request.body)) {
+    if (!may_stamp && needs_stamp(request)) {
+      answer(id_of(request), {}, {range::Outcome::kBusy, {}, 0, {}, {}});
+    } else if (auto* data = std::get_if<range::DataRequest>(&request.body)) {
       host_->request(request.range, std::move(*data));
     } else if (const auto* read = std::get_if<range::ReadRequest>(&request.body)) {
       host_->read(request.range, *read);
@@ -319,6 +339,14 @@ void Store::propose(RangeId id, std::string bytes) {
   request_here({id, std::move(command)}, [this, id](const range::Reply& reply) {
     if (Replica* proposer = replica(id)) proposer->proposed(reply);
   });
+}
+
+void Store::stamp_if_idle(const range::Range& range) {
+  const bool is_quiet = range.leads_up_to_date() && requests_.size() == 0 &&
+                        range.applier().applied().index == range.raft().last_index();
+  if (is_quiet && wall_ms_ > range.applier().stamp_us() / 1000 + timing::kIdleStampMs &&
+      SKALD_GUARD(Guard::kIdleStamps))
+    propose(range.key().range, {});
 }
 
 void Store::answer(std::uint64_t id, NodeId from, range::Reply reply) {
@@ -698,6 +726,10 @@ void Store::end_round() {
   old_log_bytes_ = 0;
   application_.on_round_end();
   requests_.flush(ready_, environment_.wall_us());
+  if (!has_time()) {
+    const Untimed known = host_ && !is_log_only() ? placement_.untimed() : Untimed{};
+    if (std::exchange(untimed_, known) != known) ready_.untimed = known;
+  }
   if (has_started_ || !host_ || is_log_only()) return;
   ready_.started = placement_.started(environment_.now_us());
   has_started_ = ready_.started.has_value();

@@ -98,6 +98,9 @@ class Store {
   /// Proposes an internal command of the range, outside any channel. Replica::proposed() gets the
   /// reply.
   void propose(RangeId range, std::string bytes);
+  /// Proposes an empty command if this store leads `range`, and its newest stamp is older than
+  /// timing::kIdleStampMs. Call it in each tick.
+  void stamp_if_idle(const range::Range& range);
 
   // -- other nodes
 
@@ -162,7 +165,7 @@ class Store {
   /// See Maintenance::expired().
   void expired(std::uint64_t bytes) { maintenance_.expired(bytes); }
   /// Environment::now_us() and wall_us() in milliseconds, as read at the last tick or when wake()
-  /// last ended idle mode.
+  /// last ended idle mode. wall_ms() is 0 while the node has no time, so that nothing is due.
   std::uint64_t now_ms() const { return now_ms_; }
   std::uint64_t wall_ms() const { return wall_ms_; }
   /// Logs a message for operators, prefixed with the store's name.
@@ -172,6 +175,7 @@ class Store {
 
  private:
   void read_clocks();
+  bool has_time();
   void tick_ranges();
   void finish_tick();
   void watch_health();
@@ -228,6 +232,8 @@ class Store {
   std::size_t old_log_bytes_ = 0;  // accepted by takes() in this round, and perhaps not logged yet
   std::set<RangeId> campaigning_;  // since a pre-vote, which a transfer does not need
   std::uint64_t elections_ = 0;
+  Untimed untimed_;  // as last reported
+  bool has_time_ = false;
   bool is_reopening_ = false;
   bool is_ticking_ = false;  // between tick() and finish_tick()
   bool is_apart_ = false;    // see Standing

@@ -343,24 +343,25 @@ Status DataDirectory::write_counters(std::string text) {
   return replace_file(files_, path_ + "/COUNTERS", sealed(std::move(text)));
 }
 
-Result<WallTime> DataDirectory::read_clock() {
+Result<StoredClock> DataDirectory::read_clock() {
   const std::string file = path_ + "/CLOCK";
-  WallTime wall;
-  if (!files_.exists(file)) return wall;
+  StoredClock clock;
+  if (!files_.exists(file)) return clock;
   const Result<std::string> content = read_file(files_, file);
   if (!content) return content.error();
   std::istringstream words(unsealed(*content).value_or(""));
   std::string what, number;
-  words >> what >> number;
-  if (what == kClockWord && parse(number, wall.ahead_ms, 10)) return wall;
+  words >> what >> number >> clock.doubt_until_ms;  // release 1.2.0 knows only the first two
+  if (what == kClockWord && parse(number, clock.ahead_ms, 10)) return clock;
   return damage(file +
                 ": damaged. It says by how much this machine's clock has been set. If you delete "
                 "the file, sessions, messages and bans may expire early by that much");
 }
 
-Status DataDirectory::write_clock(WallTime wall) {
+Status DataDirectory::write_clock(const StoredClock& clock) {
   return replace_file(files_, path_ + "/CLOCK",
-                      sealed(std::string(kClockWord) + " " + std::to_string(wall.ahead_ms) + "\n"));
+                      sealed(std::string(kClockWord) + " " + std::to_string(clock.ahead_ms) + " " +
+                             std::to_string(clock.doubt_until_ms) + "\n"));
 }
 
 Status DataDirectory::begin_founding(ClusterId cluster) {

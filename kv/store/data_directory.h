@@ -7,7 +7,7 @@
 //   MEMBERS           names and addresses of the other nodes of that cluster; absent: none
 //   REMOVED           nodes that an operator has taken out of that cluster; absent: none
 //   COUNTERS          how far this directory and those of the other nodes have come
-//   CLOCK             by how many ms the wall clock was ahead of node time; absent: by none
+//   CLOCK             how far the wall clock was ahead of node time (stored_clock.h); absent: not
 //   REBUILT           when the node last emptied the directory because of damage; absent: never
 //   BALLAST           holds free space for a full disk (actors/store/ballasted_disk.h)
 //   log/              the Raft log of all ranges (disk_log_store.h), with log.synced beside it
@@ -29,12 +29,12 @@
 #include "config/base/cluster_id.h"
 #include "config/base/ids.h"
 #include "config/base/result.h"
-#include "config/base/wall_time.h"
 #include "kv/store/data_store.h"
 #include "kv/store/disk_engine.h"
 #include "kv/store/disk_log_store.h"
 #include "kv/store/file_system.h"
 #include "kv/store/inventory.h"
+#include "kv/store/stored_clock.h"
 
 namespace skald::store {
 
@@ -81,8 +81,8 @@ class DataDirectory {
   Result<std::string> read_counters();
   Status write_counters(std::string text);
   /// The CLOCK file.
-  Result<WallTime> read_clock();
-  Status write_clock(WallTime wall);
+  Result<StoredClock> read_clock();
+  Status write_clock(const StoredClock& clock);
   /// Resets the directory to its initial state, and gives the node the id `fresh`. It needs a new
   /// id because other nodes may still believe that the old one holds replicas. Requires: no
   /// database is open.

@@ -89,13 +89,13 @@ void Lifecycle::decided() {
   steps_ = {state_.founds ? Step::begin_founding : Step::settle, Step::open_stores};
 }
 
-void Lifecycle::store_started(EpochNumber ended, std::uint64_t stamp_us) {
+void Lifecycle::store_started(EpochNumber ended) {
   ended_ = std::max(ended_, ended);
-  stamp_us_ = std::max(stamp_us_, stamp_us);
   if (--awaited_ > 0) return;
   if (state_.founds && start_.is_clustered) steps_.push_back(Step::settle);
   state_.founds = false;
-  steps_.push_back(Step::begin_epoch);
+  awaits_time_ = true;
+  go_on();
 }
 
 /// Chooses the new epoch number N. The caller then cleans up after earlier runs by ending epoch
@@ -196,7 +196,10 @@ void Lifecycle::go_on() {
   end_if_damaged();
   if (is_ending_ && !state_.has_loops()) return;
   const bool is_late = now_us_ >= give_up_us_;
-  if (state_.phase == Phase::waiting_for_voters && !health_.is_apart) {
+  if (awaits_time_ && health_.has_time) {
+    awaits_time_ = false;
+    steps_.push_back(Step::begin_epoch);
+  } else if (state_.phase == Phase::waiting_for_voters && !health_.is_apart) {
     // A removed node never serves, because it could form a majority with other removed nodes.
     const bool is_removed = status_.is_removed && SKALD_GUARD(Guard::kRemovedNeverServes);
     const bool lacks_voters = start_.is_clustered && !status_.ranges_have_voters;
@@ -223,6 +226,8 @@ void Lifecycle::go_on() {
                         now_us_ >= give_up_us_ && SKALD_GUARD(Guard::kStopGivesUp);
   state_.cannot_commit = health_.disk_fails || gives_up;
   state_.disk_full = health_.disk_fails || health_.disk_is_low;
+  state_.clock_in_doubt = health_.clock_in_doubt;
+  state_.has_uncounted_gap = health_.has_uncounted_gap;
   if (!start_.is_clustered) return;
   const Readiness before = std::exchange(state_.readiness, readiness());
   if (state_.phase == Phase::serving && before != state_.readiness &&

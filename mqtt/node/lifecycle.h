@@ -34,8 +34,7 @@ enum class Step : std::uint8_t {
   begin_founding,  ///< call DataDirectory::begin_founding()
   settle,  ///< Record the cluster on disk (DataDirectory::join()), before other nodes are told.
   open_stores,  ///< open the stores, then call stores_opened()
-  /// Advance node time to at least newest_stamp_us(), then call begin_epoch().
-  begin_epoch,
+  begin_epoch,  ///< call begin_epoch()
   /// Open the listeners, create the loops, and tell the stores to serve. Then call listens().
   open_listeners,
   serve,  ///< start the loops, then call serves()
@@ -70,6 +69,10 @@ struct Health {
   bool quorums_stay = true;  ///< quorums remain after all stopping nodes have gone
   bool is_damaged = false;
   bool is_apart = false;  ///< see Standing
+  // These come from StartClock.
+  bool has_time = true;  ///< is_settled()
+  bool clock_in_doubt = false;
+  bool has_uncounted_gap = false;
 };
 
 class Lifecycle {
@@ -80,7 +83,8 @@ class Lifecycle {
   void on_status(const landscape::NodeStatus& status);
   void stores_opened() { state_.phase = Phase::waiting_for_ranges; }
   /// Call once for each store; see host::Started.
-  void store_started(EpochNumber ended, std::uint64_t stamp_us);
+  void store_started(EpochNumber ended);
+  bool have_stores_started() const { return awaits_time_ || state_.has_epoch(); }
   /// Returns the new epoch's number. The shell then ends the previous epoch in every store, and
   /// calls last_epoch_ended() for each.
   EpochNumber begin_epoch(std::uint64_t node_time_ms);
@@ -108,7 +112,6 @@ class Lifecycle {
   const State& state() const { return state_; }
   ClusterId cluster() const { return status_.cluster; }
   NodeId successor() const { return status_.successor; }
-  std::uint64_t newest_stamp_us() const { return stamp_us_; }
   /// The reason why this serving node needs a new liveness epoch, for the log. Null if it needs
   /// none.
   const char* why_begin_anew() const;
@@ -133,7 +136,7 @@ class Lifecycle {
   std::uint64_t led_us_ = 0;     // the last time at which most inbox ranges had leaders
   std::uint64_t left_us_ = 0;    // the time by which all clients will have been sent away
   EpochNumber ended_;
-  std::uint64_t stamp_us_ = 0;
+  bool awaits_time_ = false;  // all stores have started, but no epoch has begun
   bool has_epoch_ended_ = false;
   bool is_ending_ = false;  // because of damage
 };

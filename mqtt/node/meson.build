@@ -1,4 +1,4 @@
-lifecycle_sources = files('lifecycle.cc')
+lifecycle_sources = files('lifecycle.cc', 'start_clock.cc')
 lifecycle = declare_dependency(dependencies: [config, publication],
   link_with: static_library('skald_lifecycle', lifecycle_sources, override_options: cold_unit,
     include_directories: root, implicit_include_directories: false,

@@ -57,6 +57,10 @@ struct State {
   bool is_leaving : 1 = false;
   /// It drains itself, because its disk hangs or is damaged.
   bool has_bad_disk : 1 = false;
+  /// The wall clock may be far off: nothing may be deleted or given an end by it.
+  bool clock_in_doubt : 1 = false;
+  /// One reason for that; see StartClock::has_uncounted_gap().
+  bool has_uncounted_gap : 1 = false;
   std::uint32_t drain_rate = broker::Drain::kOff;  ///< see broker::Drain::set()
 
   /// has_stores() is true if the store actors exist, and has_loops() if the loops run.

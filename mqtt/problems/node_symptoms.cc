@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "config/base/units.h"
+#include "mqtt/node/start_clock.h"
 #include "mqtt/problems/ends.h"
 
 namespace skald::problem {
@@ -18,6 +19,13 @@ void add_service(const std::string& name, const Readings& now, Symptoms& to) {
   const node::State& state = now.state;
   for (const auto& [thread, silent_ms] : now.unanswered) {
     if (silent_ms >= kHangsMs) to.add(Kind::thread_hangs, {}, name, thread + " does not answer");
+  }
+  if (state.has_uncounted_gap) {
+    to.add(
+        Kind::clock_in_doubt, {}, name,
+        "at its start, its clock showed more than 30 days since its last run; they do not count");
+  } else if (state.clock_in_doubt && now.now.wall_ms < node::kClockIsSetMs) {
+    to.add(Kind::clock_in_doubt, {}, name, "its clock has not been set");
   }
   if (state.is_leaving) return;
   if (state.is_drained() && !state.has_bad_disk)

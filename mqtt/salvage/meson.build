@@ -3,4 +3,4 @@ salvage_lib = static_library('skald_salvage',
         'salvaged_log.cc', 'salvaged_store.cc'),
   include_directories: root, implicit_include_directories: false, dependencies: [services],
   cpp_args: large_unit, override_options: cold_unit)
-salvage = declare_dependency(link_with: salvage_lib, dependencies: [services])
+salvage = declare_dependency(link_with: salvage_lib, dependencies: [services, lifecycle])

@@ -5,7 +5,7 @@
 #include "mqtt/dist/keys.h"
 #include "mqtt/inbox/keys.h"
 #include "mqtt/inbox/record.h"
-#include "mqtt/node/clock_difference.h"
+#include "mqtt/node/start_clock.h"
 #include "mqtt/records/command.h"
 #include "mqtt/salvage/holes.h"
 #include "mqtt/salvage/salvaged_store.h"
@@ -45,7 +45,12 @@ class Salvage {
  private:
   Records& of(StoreKind kind) { return stores_.at(kind).records(); }
   std::uint64_t now_ms() const {
-    return node::ClockDifference(source_.clock).at_start(source_.wall_ms);
+    std::uint64_t stamp_us = 0;
+    for (const auto& [kind, store] : stores_) {
+      for (const range::BackupRange& range : store.ranges())
+        stamp_us = std::max(stamp_us, range.stamp_us);
+    }
+    return node::time_at_start(stamp_us / 1000, {{source_.wall_ms, source_.clock.ahead_ms}});
   }
 
   /// A range whose descriptor is lost has level 0, and passes.

@@ -72,6 +72,8 @@ void DistService::on_tick() {
   if (!replaced_.empty() && node().now_us() >= replaced_.back().first + 1000 * timing::kQuietMs)
     ready().to_free.push_back(std::make_shared<decltype(replaced_)>(std::exchange(replaced_, {})));
   tick_liveness();
+  if (const range::Range* dist = store().host() ? dist_range() : nullptr)
+    store().stamp_if_idle(*dist);
 }
 
 void DistService::tick_liveness() {

@@ -350,26 +350,24 @@ BOOST_FIXTURE_TEST_CASE(a_node_stops_while_frames_arrive, RpcWorld) {
   }
 }
 
-/// A starting node adopts its peer's time, even if the peer begins to serve after they have
-/// connected.
-BOOST_FIXTURE_TEST_CASE(a_node_that_begins_takes_the_time_of_others, RpcWorld) {
-  constexpr std::uint64_t kHourMs = 3'600'000;
-  Clock ahead;
-  Clock right;
-  ahead.not_before(ahead.now_us() + kHourMs * 1000);
-  RpcNode a(system, 1, [&](RpcOptions& options) { options.clock = &ahead; });
-  RpcNode b(system, 2, [&](RpcOptions& options) { options.clock = &right; });
+BOOST_FIXTURE_TEST_CASE(a_starting_node_hears_when_its_peer_has_the_time, RpcWorld) {
+  Clock starting;
+  Clock serving;
+  serving.begin(-7, true);
+  RpcNode a(system, 1, [&](RpcOptions& options) { options.clock = &starting; });
+  RpcNode b(system, 2, [&](RpcOptions& options) { options.clock = &serving; });
   a.dial(b);
   BOOST_REQUIRE(a.heard->wait_changes({true}));
-  // No clock is adjusted while both nodes are still starting.
-  BOOST_TEST(ahead.now_ms() > right.now_ms() + kHourMs / 2);
-  right.settle();
-  const auto deadline = std::chrono::steady_clock::now() + kLong;
-  while (ahead.now_ms() > right.now_ms() + kHourMs / 2) {
+  gossip::Hello heard = starting.take_heard().at(NodeId{2}).hello;
+  BOOST_TEST((!heard.has_time && heard.wall_ms != 0));
+  BOOST_TEST((heard.stored_ahead_ms == -7 && heard.is_clock_trusted));
+  serving.settle();
+  b.network->counted();
+  for (const auto deadline = std::chrono::steady_clock::now() + kLong; !heard.has_time;) {
     BOOST_REQUIRE(std::chrono::steady_clock::now() < deadline);
+    for (const auto& [node, one] : starting.take_heard()) heard = one.hello;
     std::this_thread::yield();
   }
-  BOOST_TEST(right.now_ms() < ahead.now_ms() + kHourMs / 2);
 }
 
 BOOST_FIXTURE_TEST_CASE(a_port_in_use_is_told, RpcWorld) {

@@ -79,37 +79,6 @@ BOOST_AUTO_TEST_CASE(differences_are_told) {
   BOOST_TEST(describe(theirs) == "node2 (0000000000000002, 10.0.0.2:8900)");
 }
 
-BOOST_AUTO_TEST_CASE(the_time_of_nodes_that_serve_is_taken_over) {
-  Hello ours = hello(1);
-  Hello theirs = hello(2);
-  theirs.clock_ms += 501;
-  BOOST_TEST(!takes_time_of(ours, theirs));  // neither has a liveness epoch
-  theirs.has_epoch = true;
-  BOOST_TEST(takes_time_of(ours, theirs));
-  BOOST_TEST(!takes_time_of(theirs, ours));
-  theirs.clock_ms -= 1002;
-  BOOST_TEST(takes_time_of(ours, theirs));
-  theirs.clock_ms += 1;
-  BOOST_TEST(!takes_time_of(ours, theirs));  // clocks may differ by 500 ms
-  theirs.clock_ms = 0;
-  BOOST_TEST(!takes_time_of(ours, theirs));
-  theirs.clock_ms = 1;
-  ours.has_epoch = true;
-  BOOST_TEST(!takes_time_of(ours, theirs));
-}
-
-BOOST_AUTO_TEST_CASE(a_cold_start_takes_the_earlier_time_of_a_node_whose_clock_was_set) {
-  Hello ours = hello(1);
-  Hello theirs = hello(2);
-  ours.clock_ms = 9000;
-  theirs.clock_ms = 5000;
-  BOOST_TEST(!takes_time_of(ours, theirs));
-  ours.is_set_back = theirs.is_set_back = true;
-  BOOST_TEST(takes_time_of(ours, theirs));
-  BOOST_TEST(!takes_time_of(theirs, ours));
-  BOOST_TEST(!takes_time_of(ours, theirs, true));
-}
-
 /// The hello of node 2 just after a start.
 Hello started(std::uint64_t process, std::uint64_t count) {
   Hello one = hello(2);

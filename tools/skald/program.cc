@@ -54,6 +54,7 @@ struct NodeArguments {
   std::optional<std::string> port;
   std::optional<std::string> data;
   std::optional<std::string> restore;
+  bool trusts_clock = false;
   bool check = false;
   bool print_config = false;
 };
@@ -68,10 +69,14 @@ void add_node_command(CLI::App& app, NodeArguments& arguments) {
   CLI::Option* restore =
       node->add_option("--restore", arguments.restore,
                        "start a new cluster from a file written by `skald ctl backup`");
-  node->add_flag("--check", arguments.check, "check the configuration and exit")->excludes(restore);
+  CLI::Option* trust = node->add_flag(
+      "--trust-clock", arguments.trusts_clock,
+      "for this start: the clock is right, even if it shows more than 30 days since the last run");
+  node->add_flag("--check", arguments.check, "check the configuration and exit")
+      ->excludes(restore, trust);
   node->add_flag("--print-config", arguments.print_config,
                  "print the effective configuration, with the origin of each value")
-      ->excludes(restore);
+      ->excludes(restore, trust);
 }
 
 std::vector<std::pair<std::string, std::string>> environment() {
@@ -126,7 +131,7 @@ bool find_data(std::string& data) {
 }
 
 /// Restores a backup. On failure, prints an error and returns false.
-bool restore(const std::string& file, const skald::config::Options& options) {
+bool restore(const std::string& file, const skald::config::Options& options, bool trusts_clock) {
   const std::string& data_dir = options.node.data_dir;
   if (!skald::config::is_founder(options.cluster)) {
     std::fputs(
@@ -144,7 +149,8 @@ bool restore(const std::string& file, const skald::config::Options& options) {
   const auto users = skald::auth::load_directory(options, skald::config::read_account_file, 0, 0);
   std::vector<std::string> notes;
   const auto restored =
-      users ? skald::actors::restore_backup(file, {options, **users}, notes) : users.error();
+      users ? skald::actors::restore_backup(file, {options, **users}, trusts_clock, notes)
+            : users.error();
   if (!restored) {
     std::fprintf(stderr, "%s\n", restored.error().message.c_str());
     return false;
@@ -234,10 +240,12 @@ int run_node(const NodeArguments& arguments) {
     return 1;
   }
 #endif
-  if (arguments.restore && !restore(*arguments.restore, loaded->options)) return 1;
+  if (arguments.restore && !restore(*arguments.restore, loaded->options, arguments.trusts_clock))
+    return 1;
   skald::actors::tune_allocator(skald::actors::capacity_for(loaded->options).loops);
   return skald::actors::run_node(
-      *loaded, [&arguments] { return load(arguments); }, files, supervision());
+      *loaded, [&arguments] { return load(arguments); }, files, supervision(),
+      arguments.trusts_clock);
 }
 
 /// Opens /dev/null for missing standard streams. A new file gets the lowest free descriptor; if a

@@ -41,10 +41,10 @@ Result<salvage::Losses> salvage_into(actors::NewFile& target, const std::string&
   if (!engine) return engine.error();
   const auto work = store::DataStore::open(std::move(*engine));
   if (!work) return work.error();
-  const Result<WallTime> clock = (*directory)->read_clock();
-  auto losses =
-      salvage::salvage({view, path, clock ? *clock : WallTime{}, actors::Clock::wall_ms()}, **work,
-                       [&target](std::string_view bytes) { return target.write(bytes); });
+  const Result<store::StoredClock> clock = (*directory)->read_clock();
+  auto losses = salvage::salvage(
+      {view, path, WallTime{clock ? clock->ahead_ms : 0}, actors::Clock::wall_ms()}, **work,
+      [&target](std::string_view bytes) { return target.write(bytes); });
   if (losses && !(*directory)->soundness())
     losses->files.push_back((*directory)->soundness().error().message);
   return losses;

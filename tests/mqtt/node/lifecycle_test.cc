@@ -24,7 +24,7 @@ landscape::NodeStatus of_cluster(std::uint64_t cluster, bool founds) {
 
 void begin(Lifecycle& lifecycle) {
   lifecycle.stores_opened();
-  for (int i = 0; i < 3; ++i) lifecycle.store_started(EpochNumber{500}, 0);
+  for (int i = 0; i < 3; ++i) lifecycle.store_started(EpochNumber{500});
   // The new epoch number must exceed the stored one (500), even though the clock says only 100.
   BOOST_TEST(lifecycle.begin_epoch(100).value == 502U);
   for (int i = 0; i < 3; ++i) lifecycle.last_epoch_ended();

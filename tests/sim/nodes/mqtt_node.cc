@@ -103,10 +103,11 @@ void MqttNode::start() {
   up_ = true;
   trace_.fold(1, id_.value, process_);
   if (trace_.loud()) trace_.say(id_.value, "starts");
-  clock_ = node::ClockDifference(directory_.clock);
+  clock_ =
+      node::StartClock({directory_.clock, directory_.in_use, std::exchange(trusts_clock, false)});
   time_ = {};
   time_.set(monotonic_us(),
-            machine_clock_.wall_us() - (machine_ms() - clock_.at_start(machine_ms())) * 1000);
+            machine_clock_.wall_us() - (machine_ms() - clock_.own(machine_ms()).node_ms()) * 1000);
   epoch_ = {id_, EpochNumber{0}};
   level_ = kOldestLevel;
   rewritten_.clear();
@@ -140,14 +141,7 @@ void MqttNode::step_clock(std::int64_t by_ms) {
 
 void MqttNode::set_clock(Micros us) {
   machine_clock_.set_wall(us);
-  if (up_) watch_clock(state().has_epoch());
-}
-
-void MqttNode::watch_clock(bool has_epoch) {
-  clock_.read(machine_ms(), wall_us() / 1000);
-  if (!has_epoch || !clock_.is_to_be_stored()) return;
-  directory_.clock = clock_.wall_time();
-  clock_.stored();
+  if (up_) control_->watch_clock();
 }
 
 void MqttNode::crash() {
@@ -566,9 +560,15 @@ EpochNumber MqttNode::ended(NodeId node) const {
 
 void MqttNode::carry_out(StoreKind kind, stores::Ready& ready) {
   using node::Lifecycle;
+  if (const auto& known = ready.untimed) {
+    clock_.on_stamp(known->stamp_us);
+    if (kind == StoreKind::dist) clock_.on_voters(known->voters);
+    control_->watch_clock();
+  }
   if (const auto& with = ready.started) {
-    control_->tell_lifecycle([ended = with->ended, stamp_us = with->stamp_us](Lifecycle& to) {
-      to.store_started(ended, stamp_us);
+    control_->tell_lifecycle([this, ended = with->ended, stamp_us = with->stamp_us](Lifecycle& to) {
+      clock_.on_stamp(stamp_us);
+      to.store_started(ended);
     });
   }
   if (ready.handed_over) control_->tell_lifecycle(&Lifecycle::handed_over);

@@ -35,7 +35,7 @@
 #include "mqtt/broker/broker.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/subscriptions/route_keeper.h"
-#include "mqtt/node/clock_difference.h"
+#include "mqtt/node/start_clock.h"
 #include "mqtt/node/state.h"
 #include "mqtt/records/command.h"
 #include "mqtt/setup/file.h"
@@ -172,7 +172,7 @@ struct Directory {
   std::vector<landscape::KnownNode> members;
   std::vector<landscape::KnownNode> removed;
   gossip::Counters counters{0, 1, {}};
-  WallTime clock{};
+  store::StoredClock clock{};
   std::uint64_t rebuilt_ms = 0;
   bool is_rotten = false;  ///< the truth, which the node may not know yet
   bool lacks_log = false;
@@ -338,6 +338,7 @@ class MqttNode final : private broker::Shared {
   std::uint32_t supported_level = kLevelNow;
   /// The error if the last process exited because its release is too old; otherwise empty.
   std::string refusal;
+  bool trusts_clock = false;  ///< `--trust-clock`, for the next start only
 
  private:
   struct Loop;
@@ -409,8 +410,6 @@ class MqttNode final : private broker::Shared {
     return time_.time_of_day() ? wall_time().of(wall_us() / 1000) : machine_ms();
   }
   std::uint64_t machine_ms() const { return machine_clock_.wall_us() / 1000; }
-  /// Does the work of ClockWatch::look().
-  void watch_clock(bool has_epoch);
   WallTime wall_time() const override { return time_.time_of_day().value_or(clock_.wall_time()); }
   unsigned first_inbox_ranges() const { return alone() ? 4 : 2; }
   bool alone() const { return options_.nodes == 1 && options_.voters != 0; }
@@ -472,7 +471,7 @@ class MqttNode final : private broker::Shared {
   Directory directory_;
   MachineClock machine_clock_{scheduler_};
   mutable gossip::NodeTime time_;
-  node::ClockDifference clock_;
+  node::StartClock clock_;
   std::vector<std::unique_ptr<StoreShell>> stores_;  // dist, inbox, retain
   std::uint64_t process_ = 0;
   bool up_ = false;

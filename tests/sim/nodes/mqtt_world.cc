@@ -421,7 +421,7 @@ MqttOptions draw_mqtt_options(std::uint64_t seed, std::uint32_t nodes) {
     options.node.config.inbox_store.spread_mib_per_s = 0;
   options.node.has_in_memory_sessions = nodes == 1 && random.one_in(2);
   if (nodes > 1) draw_cluster(random, options);
-  // Keep the skew within 500 ms, because nodes would correct a larger one (gossip::takes_time_of).
+  // Keep the skew within 500 ms, because nodes would correct a larger one (node::StartClock).
   if (nodes > 1 && seed >= kFirstSkewedSeed && random.one_in(2)) {
     options.node.clock_skew = random.between(1, 500) * kMillisecond;
   }

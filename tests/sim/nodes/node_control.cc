@@ -107,12 +107,17 @@ void MqttNode::Control::stop(Letter then) {
 void MqttNode::Control::go_on() {
   if (cluster_) keep_counters();
   for (;;) {
-    lifecycle_.tick(now_us(), {.leases_until_us = std::min(node_.leases().act_until_us,
-                                                           node_.leases().retain_until_us),
-                               .disk_is_low = node_.is_disk_low_,
-                               .quorums_stay = !after_leaving_ || cluster_->margin() >= 0,
-                               .is_damaged = node_.health_.is_damaged(),
-                               .is_apart = node_.health_.is_apart()});
+    watch_clock();
+    lifecycle_.tick(
+        now_us(),
+        {.leases_until_us = std::min(node_.leases().act_until_us, node_.leases().retain_until_us),
+         .disk_is_low = node_.is_disk_low_,
+         .quorums_stay = !after_leaving_ || cluster_->margin() >= 0,
+         .is_damaged = node_.health_.is_damaged(),
+         .is_apart = node_.health_.is_apart(),
+         .has_time = node_.clock_.is_settled(),
+         .clock_in_doubt = node_.clock_.is_in_doubt() || node_.time_.time_of_day(),
+         .has_uncounted_gap = node_.clock_.has_uncounted_gap()});
     for (const Notice& notice : lifecycle_.take_notices()) say(notice.text);
     state_ = lifecycle_.state();
     const std::optional<node::Step> step = lifecycle_.next_step();
@@ -164,9 +169,6 @@ void MqttNode::Control::take(node::Step step) {
       for (const auto& store : node_.stores_) store->start();
       return lifecycle_.stores_opened();
     case node::Step::begin_epoch:
-      node_.time_.not_before(node_.monotonic_us(), lifecycle_.newest_stamp_us());
-      is_settled_ = true;
-      node_.watch_clock(true);
       return node_.begin_epoch(lifecycle_.begin_epoch(wall_us() / 1000));
     case node::Step::open_listeners:
       node_.create_loops();
@@ -206,6 +208,29 @@ void MqttNode::Control::keep_counters() {
   if (!stored_.keep(counters_, node_.health_.rollback.standing, now_us(), node_.may_act(), write))
     return;
   counters_.follow(stored_.announced());
+  tell_hello();
+}
+
+void MqttNode::Control::watch_clock() {
+  node::StartClock& clock = node_.clock_;
+  const bool was_settled = clock.is_settled();
+  const node::StartClock::Now now{node_.machine_ms(), wall_us(), now_us()};
+  if (was_settled && now_us() < node_.time_.unjudged_until_us()) return;
+  const auto write = [this](const store::StoredClock& next) {
+    directory_.clock = next;
+    return Status();
+  };
+  if (const auto by_us = clock.look(now, lifecycle_.have_stores_started(), write)) {
+    const std::uint64_t to_us = now.node_us + static_cast<std::uint64_t>(by_us);
+    was_settled ? void(node_.time_.not_before(now_us(), to_us)) : node_.time_.set(now_us(), to_us);
+  }
+  for (const Notice& notice : clock.take_notices()) say(notice.text);
+  if (was_settled || !clock.is_settled()) return;
+  tell_hello();
+  if (lifecycle_.have_stores_started()) node_.after(0, [this] { go_on(); });
+}
+
+void MqttNode::Control::tell_hello() {
   for (const NodeId node : connected_) {
     send(node, true, [says = hello()](Control& other) { other.meet(says); });
   }
@@ -220,6 +245,12 @@ gossip::Hello MqttNode::Control::hello() const {
   hello.name = node_.address;
   hello.process = node_.process_;
   hello.counters = counters_;
+  const node::ClockReading own = node_.clock_.own(node_.machine_ms());
+  hello.has_time = node_.clock_.is_settled();
+  hello.clock_ms = wall_us() / 1000;
+  hello.wall_ms = own.wall_ms;
+  hello.stored_ahead_ms = own.stored_ahead_ms;
+  hello.is_clock_trusted = own.is_trusted;
   return hello;
 }
 
@@ -235,6 +266,8 @@ MqttLinks::End::Answer MqttNode::Control::meet(const gossip::Hello& theirs) {
   if (verdict.kind != gossip::Verdict::Kind::accept) return Answer::kRefused;
   met_[theirs.node] = theirs.process;
   counters_.learn(theirs.node, theirs.process, theirs.counters);
+  node_.clock_.hear(theirs, now_us());
+  if (!node_.clock_.is_settled()) node_.after(0, [this] { watch_clock(); });
   return Answer::kAccepted;
 }
 

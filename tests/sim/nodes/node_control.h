@@ -34,6 +34,8 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
   Result<std::string> command(const Command& command);
   /// Begins an orderly shutdown, as the real process does on SIGTERM.
   void leave(Letter then);
+  /// Does the work of ClockWatch::look().
+  void watch_clock();
 
   node::State state() const { return state_.with_bad_disk(sheds_clients_); }
   std::int64_t margin() const { return cluster_ ? cluster_->margin() : 0; }
@@ -61,7 +63,7 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
   std::uint64_t now_us() const override { return node_.monotonic_us(); }
   std::uint64_t wall_us() const override { return node_.wall_us(); }
   gossip::TimeReading time() const override {
-    return node_.time_.reading(node_.monotonic_us(), node_.machine_ms(), is_settled_);
+    return node_.time_.reading(node_.monotonic_us(), node_.machine_ms(), node_.clock_.is_settled());
   }
   std::uint64_t silent_us(NodeId node) const override;
   std::uint64_t clients() const override { return node_.sockets_.size(); }
@@ -83,6 +85,7 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
   void take(node::Step step);
   void poll_for_lease();
   void keep_counters();
+  void tell_hello();
   void collect();
   void write(records::Changes changes);
   void carry_out();
@@ -107,7 +110,6 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
   std::set<NodeId> gone_;
   tenant::UsageExchange usage_exchange_;
   bool is_refused_as_removed_ = false;
-  bool is_settled_ = false;  // see Clock::settle()
   bool sheds_clients_ = false;
   Letter after_leaving_;  // callback to pass to stop() once Lifecycle::has_left() is true
   Letter on_stopped_;

@@ -77,6 +77,7 @@ class MqttNode::StoreShell final : private stores::Node {
 
   std::uint64_t now_us() const override { return node_.monotonic_us(); }
   std::uint64_t wall_us() const override { return node_.wall_us(); }
+  bool has_time() const override { return node_.clock_.is_settled(); }
   std::uint64_t silent_us(NodeId node) const override {
     return node_.cluster_.links.silent_us(node_.machine(), static_cast<Machine>(node.value));
   }
