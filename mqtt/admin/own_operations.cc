@@ -247,7 +247,7 @@ static auto with_accounts(const Node& node, const std::string& tenant, auto use)
   const setup::RulesRef files = node.rules();
   const auth::DirectoryRef users = files->users->with(node.records());
   return use(Accounts{*users, *files->options, node.now_ms(), node.wall_time(), node.level(),
-                      tenant, [&node] { return node.random(); }});
+                      tenant, [&node] { return node.random(); }, node.state().clock_in_doubt});
 }
 
 /// Holds the room for the changes of a tenant's token until `by` is answered. Only new users need a
