@@ -50,7 +50,14 @@ Verdict judge_node(const Hello& ours, const Hello& theirs, const Acquaintance& k
                   "nodes; to keep both, remove each from the seeds of the other. After a restore, "
                   "empty those of all older nodes, edge nodes too");
   }
-  return known.forgery.empty() ? Verdict{} : refuse(known.forgery);
+  if (!known.forgery.empty()) return refuse(known.forgery);
+  const bool is_early = theirs.wall_ms != 0 && theirs.wall_ms < known.own_valid_from_ms;
+  if (!is_early && !known.is_not_yet_valid) return {};
+  Verdict verdict =
+      refuse("the clock of " + (is_early ? theirs : ours).name + " precedes the certificate of " +
+             (is_early ? ours : theirs).name + "; the nodes connect once that clock is right");
+  verdict.is_early = is_early;
+  return verdict;
 }
 
 }  // namespace

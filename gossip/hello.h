@@ -62,6 +62,7 @@ struct Verdict {
   bool outdates_us = false;
   /// If not empty, the two nodes come from copies of one cluster that have run apart. It names both.
   std::string clones{};
+  bool is_early = false;  ///< the other node waits, because its clock precedes our certificate
 };
 
 /// What a node knows of the other one, besides its hello.
@@ -71,6 +72,8 @@ struct Acquaintance {
   /// Another process with its id is connected, and answers. If that node had simply restarted, its
   /// old connection would be broken.
   bool has_twin = false;
+  bool is_not_yet_valid = false;        ///< its certificate, by our wall clock
+  std::uint64_t own_valid_from_ms = 0;  ///< of our certificate
 };
 
 /// Decides whether two nodes may talk to each other. Without `known`, both nodes reach the same

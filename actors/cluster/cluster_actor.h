@@ -50,6 +50,9 @@ class ClusterActor final : public Pinned, private cluster::Environment {
   std::uint64_t clients() const override { return node_.open_connections(); }
   std::string refusal() const override { return node_.network->refusal(); }
   std::string take_clones() const override { return node_.counters.take_clones(); }
+  bool is_early() const override {
+    return node_.network->early_nodes().contains(cluster_.self().name);
+  }
   bool is_own(const std::string& endpoint) const override {
     return node_.network->is_own(endpoint);
   }

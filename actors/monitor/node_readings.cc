@@ -29,6 +29,7 @@ std::string trouble_of(const admin::SinkInfo& sink) {
 void add_readings(const NodeState& node, problem::Readings& now) {
   ReloadStatus::Outcome reload = node.reloads.outcome();
   if (now.state.has_loops() && node.network != nullptr) now.refusal = node.network->refusal();
+  if (node.network != nullptr) now.early_nodes = node.network->early_nodes();
   now.disk = disk_of(node);
   now.settings = std::move(reload.digests);
   now.reload_error = std::move(reload.error);

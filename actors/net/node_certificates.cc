@@ -28,6 +28,12 @@ bool has_list_of(const STACK_OF(X509) * chain, X509_STORE_CTX* check) {
   return found;
 }
 
+/// See is_not_yet_valid().
+int verify_node(int verified, X509_STORE_CTX* check) {
+  if (verified != 1 && X509_STORE_CTX_get_error(check) == X509_V_ERR_CERT_NOT_YET_VALID) return 1;
+  return refuse_revoked(verified, check);
+}
+
 Status load_node_files(const config::ClusterOptions& cluster, SSL_CTX* context) {
   if (Status own = load_identity(cluster.certificate_file, cluster.key_file, context); !own)
     return own;
@@ -81,7 +87,7 @@ Result<NodeCertificates> load_node_certificates(const config::ClusterOptions& cl
   if (!context) return Error{"OpenSSL cannot speak TLS"};
   SSL_CTX_set_min_proto_version(context.get(), TLS1_2_VERSION);
   SSL_CTX_set_verify(context.get(), SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT,
-                     &refuse_revoked);
+                     &verify_node);
   // Disable session resumption, which would skip the check of the certificate.
   SSL_CTX_set_num_tickets(context.get(), 0);
   SSL_CTX_set_session_cache_mode(context.get(), SSL_SESS_CACHE_OFF);
@@ -92,6 +98,16 @@ Result<NodeCertificates> load_node_certificates(const config::ClusterOptions& cl
   auto expiries = check_own_chain(cluster, common_name, context.get());
   if (!expiries) return Error{"[cluster] " + expiries.error().message};
   return NodeCertificates{context, std::move(*expiries)};
+}
+
+std::uint64_t valid_from_ms(const SSL_CTX* context) {
+  if (context == nullptr) return 0;
+  const std::int64_t from_s = validity_of(SSL_CTX_get0_certificate(context), {}).begins_s;
+  return 1000 * static_cast<std::uint64_t>(std::max<std::int64_t>(from_s, 0));
+}
+
+bool is_not_yet_valid(const SSL* connection) {
+  return connection != nullptr && SSL_get_verify_result(connection) != X509_V_OK;
 }
 
 std::string refusal_of_node(const SSL* connection, SSL_CTX* context) {

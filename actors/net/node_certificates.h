@@ -29,6 +29,12 @@ struct NodeCertificates {
 Result<NodeCertificates> load_node_certificates(const config::ClusterOptions& cluster,
                                                 const std::string& common_name);
 
+/// The start of the validity of this node's certificate, in ms since 1970; 0 for a null `context`.
+std::uint64_t valid_from_ms(const SSL_CTX* context);
+/// True if the other node's chain is not valid yet. The handshake passes all the same, so that the
+/// nodes can tell each other whose clock is wrong. The connection must carry nothing but hellos.
+bool is_not_yet_valid(const SSL* connection);
+
 /// Rechecks the other node's certificate against `context`, which may have been reloaded since the
 /// handshake. Returns why it is refused (revoked, or from another authority), or empty if it is
 /// accepted. Requires: the handshake is over.

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "actors/net/node_certificates.h"
 #include "actors/rpc/hello_codec.h"
 
 namespace skald::actors {
@@ -59,7 +60,8 @@ kj::Promise<void> Call::greet(Channel channel, Stream stream) {
 
 kj::Promise<void> Call::greeted(Channel channel, schema::Handshake::HelloResults::Reader answer) {
   greeting_ = false;
-  if (channel == Channel::bulk) return open(channel);
+  if (channel == Channel::bulk)
+    return net::is_not_yet_valid(connection_->tls()) ? kj::READY_NOW : open(channel);
   const gossip::Hello theirs = read_hello(answer.getHello());
   result_.node = theirs.node;
   Peer* const peer = caller_.meet(theirs, *connection_, result_);

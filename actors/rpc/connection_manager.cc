@@ -89,6 +89,7 @@ ConnectionManager::ConnectionManager(caf::actor_config& config, Clock& clock,
       counters_(counters),
       hello_(std::move(hello)),
       tls_(std::move(tls)),
+      valid_from_ms_(net::valid_from_ms(tls_.get())),
       send_queues_(std::move(send_queues)),
       receiver_(kj::mv(receiver)),
       random_(seed),
@@ -175,7 +176,10 @@ Peer* ConnectionManager::meet(const gossip::Hello& theirs, const Connection& con
                      net::common_name_of(SSL_get0_peer_certificate(connection.tls())), theirs),
        .is_removed = removed_.contains(theirs.node),
        .has_twin = known != peers_.end() && known->second.peer->hello().process != theirs.process &&
-                   known->second.peer->is_alive()});
+                   known->second.peer->is_alive(),
+       .is_not_yet_valid = net::is_not_yet_valid(connection.tls()),
+       .own_valid_from_ms = valid_from_ms_});
+  if (verdict.is_early) send_queues_->add_early(theirs.name, 3 * timing::kCallRefusedUs);
   if (verdict.outdates_us)
     counters_.set_outdated(describe(theirs) + " has seen this node with a newer one");
   if (!verdict.clones.empty()) counters_.set_clones(verdict.clones);
@@ -265,6 +269,7 @@ void ConnectionManager::release(NodeId node) {
 /// their handshake are dropped, because they use the old context.
 void ConnectionManager::renew_tls(std::shared_ptr<SSL_CTX> context) {
   tls_ = std::move(context);
+  valid_from_ms_ = net::valid_from_ms(tls_.get());
   inbound_.clear();
   give_up_calls(~std::uint64_t{0}, "this node has reloaded its certificates");
   for (auto& [node, known] : peers_) known.peer->check_certificates(tls_.get());
@@ -381,6 +386,7 @@ void ConnectionManager::tick() {
     one = now_us - one->second.since_us > timing::kConnectUs ? inbound_.erase(one) : std::next(one);
   }
   for (auto& [node, known] : peers_) known.peer->tick();
+  if (Clock::wall_ms() < valid_from_ms_) send_queues_->add_early(hello_.name, timing::kHeardUs);
   const auto is_idle = [](const auto& one) { return one.second.peer->is_idle(); };
   loop().set_idle_mode(hang_up_us_ == 0 && !peers_.empty() && std::ranges::all_of(peers_, is_idle));
   if (is_ending_) return;

@@ -103,6 +103,7 @@ class ConnectionManager final : public KjPinned,
   SharedCounters& counters_;
   gossip::Hello hello_;
   std::shared_ptr<SSL_CTX> tls_;
+  std::uint64_t valid_from_ms_;  // of its certificate
   std::shared_ptr<SendQueues> send_queues_;
   kj::Own<kj::ConnectionReceiver> receiver_;
   Random random_;

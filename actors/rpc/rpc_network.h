@@ -67,6 +67,7 @@ class RpcNetwork final : public Network {
   void release(NodeId node) override;
   bool is_relayed(NodeId node) const override;
   void renew_tls(std::shared_ptr<SSL_CTX> context) override;
+  std::set<std::string> early_nodes() const override { return send_queues_->early_nodes(); }
   std::string refusal() const override { return send_queues_->refusal(); }
   bool is_own(const std::string& endpoint) const override { return send_queues_->is_own(endpoint); }
   bool is_removed() const override { return send_queues_->is_removed(); }

@@ -72,6 +72,23 @@ void SendQueues::set_refusal(std::string reason) {
   refusal_ = std::move(reason);
 }
 
+std::set<std::string> SendQueues::early_nodes() const {
+  const std::shared_lock lock(mutex_);
+  std::set<std::string> names;
+  for (const auto& [name, until_us] : early_until_us_) {
+    if (Clock::cluster_us() < until_us) names.insert(name);
+  }
+  return names;
+}
+
+void SendQueues::add_early(const std::string& name, std::uint64_t for_us) {
+  const std::unique_lock lock(mutex_);
+  const std::uint64_t now_us = Clock::cluster_us();
+  std::erase_if(early_until_us_,
+                [&](auto& one) { return one.second <= now_us || one.first == name; });
+  if (early_until_us_.size() < 10) early_until_us_[name] = now_us + for_us;
+}
+
 bool SendQueues::is_own(const std::string& endpoint) const {
   const std::shared_lock lock(mutex_);
   return own_.contains(endpoint);

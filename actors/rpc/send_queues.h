@@ -39,6 +39,7 @@ class SendQueues {
   std::shared_ptr<SendQueue> want(NodeId node);
   std::vector<PeerStats> stats() const;
   std::string refusal() const;
+  std::set<std::string> early_nodes() const;
   bool is_own(const std::string& endpoint) const;
   bool is_removed() const { return is_removed_; }
   /// Total size of the received frames that were passed to actors, but are not handled yet.
@@ -67,6 +68,8 @@ class SendQueues {
   /// Likewise, but make() accepts the node again.
   void release(NodeId node);
   void set_refusal(std::string reason);
+  /// Lists the node in early_nodes() for that long. Bound: ten nodes.
+  void add_early(const std::string& name, std::uint64_t for_us);
   void add_own(const std::string& endpoint);
   void set_removed() { is_removed_ = true; }
 
@@ -94,6 +97,7 @@ class SendQueues {
   std::map<Port, Listener> listeners_;
   std::set<std::string> own_;  // endpoints that lead to this node
   std::string refusal_;
+  std::map<std::string, std::uint64_t> early_until_us_;
 };
 
 }  // namespace skald::actors

@@ -14,6 +14,7 @@
 #include <caf/actor.hpp>
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -140,6 +141,8 @@ class Network {
   /// The reason for the latest refusal by another node. Empty if there was none, or if a node has
   /// accepted us since. Thread-safe.
   virtual std::string refusal() const { return {}; }
+  /// The names of the nodes, this one included, whose clocks precede the cluster's certificates.
+  virtual std::set<std::string> early_nodes() const { return {}; }
   /// True if dialling this endpoint has reached this node itself. Thread-safe.
   virtual bool is_own(const std::string& /*endpoint*/) const { return false; }
   /// True if a peer has refused this node because an operator has removed this node. Thread-safe.

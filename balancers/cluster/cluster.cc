@@ -162,6 +162,8 @@ void Cluster::note(Level level, std::string text) {
 }
 
 void Cluster::wait_for(std::string what) {
+  if (!what.empty() && peers_.connected().empty() && environment_.is_early())
+    what = "the clock of this node precedes its certificates; it joins once the clock is right";
   if (std::exchange(waits_for_, what) == what) return;
   note(Level::info, what.empty() ? "this node is ready" : what);
   ready_.waits_for = std::move(what);

@@ -51,6 +51,8 @@ class Environment {
   virtual std::string refusal() const = 0;
   /// The latest gossip::Verdict::clones since the last call; empty if there was none.
   virtual std::string take_clones() const { return {}; }
+  /// True if the wall clock precedes this node's certificate.
+  virtual bool is_early() const { return false; }
   /// True if dialling this endpoint has reached this node itself.
   virtual bool is_own(const std::string& /*endpoint*/) const { return false; }
   /// True if a peer has refused this node because an operator has removed this node.

@@ -160,6 +160,11 @@ void add_integrations(const Readings& before, const Readings& now, Symptoms& to)
 
 void add_node_symptoms(const std::string& name, const Readings& before, const Readings& now,
                        Symptoms& to) {
+  for (const std::string& early : now.early_nodes) {
+    to.add(
+        Kind::clock_wrong, {}, early,
+        "its clock precedes the certificates of the cluster, so it cannot connect to other nodes");
+  }
   add_service(name, now, to);
   add_disk(name, before.disk, now, to);
   // On a full disk each tenant is full, which would only bury the cause.

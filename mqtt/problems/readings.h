@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -60,8 +61,9 @@ struct Readings {
   std::uint64_t node_ms = 0;  ///< node time
   node::State state{};
   bool has_lease = true;
-  std::string waits_for{};  ///< why it does not serve, or is not ready
-  std::string refusal{};    ///< why other nodes refuse its connections
+  std::string waits_for{};              ///< why it does not serve, or is not ready
+  std::string refusal{};                ///< why other nodes refuse its connections
+  std::set<std::string> early_nodes{};  ///< their clocks precede the certificates of the cluster
   /// The loops and stores that owe an answer, each with the time since it was asked, in ms.
   std::map<std::string, std::uint64_t> unanswered{};
   Disk disk{};

@@ -1,10 +1,12 @@
 #include "mqtt/problems/watch.h"
 
 #include <algorithm>
+#include <cstdlib>
 #include <iterator>
 #include <utility>
 
 #include "config/base/fields.h"
+#include "config/base/wall_time.h"
 #include "config/definition.h"
 #include "mqtt/auth/stored_user.h"
 #include "mqtt/problems/mutes.h"
@@ -80,6 +82,7 @@ void Watch::add(std::vector<auth::ShownCertificate> certificates) {
 
 Watch::Ready Watch::look(Readings now) {
   Ready ready;
+  follow_clock(now.now);
   if (now.settings && now.settings != before_.settings)
     ready.reloaded = take_settings(*now.settings);
   own_[kClients] = Fleets::report_of(std::move(now.clients));
@@ -104,6 +107,21 @@ Watch::Ready Watch::look(Readings now) {
   if (!is_in_doubt) report(ready, now);
   before_ = std::move(now);
   return ready;
+}
+
+/// When the time of day steps, problems keep their durations.
+void Watch::follow_clock(Time now) {
+  constexpr std::uint64_t kStepMs = 2000, kStandstillMs = 5000;
+  const std::uint64_t passed_ms = now.steady_ms - before_.now.steady_ms;
+  const WallTime step{static_cast<std::int64_t>(now.wall_ms - before_.now.wall_ms - passed_ms)};
+  if (before_.now.wall_ms == 0 || passed_ms > kStandstillMs ||
+      std::cmp_less(std::abs(step.ahead_ms), kStepMs))
+    return;
+  tracker_.each([step](Problem& one) {
+    one.since_ms = step.of(one.since_ms);
+    one.last_ms = step.of(one.last_ms);
+  });
+  clock_set_until_ms_ = now.steady_ms + 2 * kRefreshMs;
 }
 
 void Watch::forget_ended_tenants(const records::Table& records) {
@@ -257,7 +275,8 @@ std::vector<Change> Watch::merge(const std::vector<Problem>& own, const Readings
       changes.push_back({std::move(old), false, now.now.wall_ms});
       continue;
     }
-    still->second.since_ms = std::min(still->second.since_ms, old.since_ms);
+    if (now.now.steady_ms >= clock_set_until_ms_)
+      still->second.since_ms = std::min(still->second.since_ms, old.since_ms);
     was_muted[old.key] = old.muted_until_ms != 0;
   }
   for (auto& [key, one] : all) {

@@ -102,6 +102,7 @@ class Watch {
   void compare(Other& other) const;
   void hear(Entry entry, const std::map<NodeId, std::string_view>& values);
   std::vector<std::string> take_settings(const Digests& digests);
+  void follow_clock(Time now);
   void forget_ended_tenants(const records::Table& records);
   void add_shared_symptoms(const Readings& now, Symptoms& to);
   void tell(std::vector<Problem> own, const Readings& now);
@@ -123,10 +124,11 @@ class Watch {
   std::array<std::string, kEntries> own_;
   Report told_;
   std::uint64_t told_ms_ = 0;
-  std::uint64_t leased_ms_ = 0;     // see Report
-  std::uint64_t doubted_ms_ = 0;    // the wall time at which its doubt began, or 0
-  std::uint64_t unleased_ms_ = 0;   // the steady time at which it last had no lease
-  std::map<NodeId, Other> others_;  // those that are not dead
+  std::uint64_t clock_set_until_ms_ = 0;  // until then, reports may have times from before a step
+  std::uint64_t leased_ms_ = 0;           // see Report
+  std::uint64_t doubted_ms_ = 0;          // the wall time at which its doubt began, or 0
+  std::uint64_t unleased_ms_ = 0;         // the steady time at which it last had no lease
+  std::map<NodeId, Other> others_;        // those that are not dead
   std::vector<Problem> problems_;
   std::deque<std::pair<std::uint64_t, Change>> unreported_;  // of the last kHandOverMs
   std::set<Key> reported_;                                   // it owes their ends, whoever reports

@@ -10,15 +10,17 @@ SHIM = r"""
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
-/* Steps of the wall clock alone: seconds in the file $WALL_STEP. */
+/* The file $WALL_STEP has the seconds of two steps: of the wall clock, and of the time since boot. */
 int clock_gettime(clockid_t clock, struct timespec* now) {
   static int (*real)(clockid_t, struct timespec*);
   if (!real) *(void**)&real = dlsym(RTLD_NEXT, "clock_gettime");
   int status = real(clock, now);
-  FILE* file = clock == CLOCK_REALTIME ? fopen(getenv("WALL_STEP"), "r") : NULL;
-  long step = 0;
+  FILE* file = clock == CLOCK_REALTIME || clock == CLOCK_BOOTTIME
+                   ? fopen(getenv("WALL_STEP"), "r") : NULL;
+  long wall = 0, boot = 0;
   if (file) {
-    if (fscanf(file, "%ld", &step) == 1) now->tv_sec += step;
+    if (fscanf(file, "%ld %ld", &wall, &boot) == 2)
+      now->tv_sec += clock == CLOCK_REALTIME ? wall : boot;
     fclose(file);
   }
   return status;
@@ -37,12 +39,16 @@ class WallClock:
         subprocess.run([have("c++"), "-x", "c", "-shared", "-fPIC", "-D_GNU_SOURCE", "-o",
                         self.library, "-", "-ldl"], input=SHIM.encode(), check=True)
 
-    def step(self, seconds):
-        write_file(self.file + ".new", str(seconds))
+    def step(self, seconds, since_boot=0):
+        write_file(self.file + ".new", f"{seconds} {since_boot}")
         os.replace(self.file + ".new", self.file)
 
+    def in_force(self):
+        """Nodes that start in this context have this clock."""
+        return preloaded(self.library, WALL_STEP=self.file)
+
     def broker(self, data):
-        with preloaded(self.library, WALL_STEP=self.file):
+        with self.in_force():
             return Node(2, {"node.data_dir": data})
 
 

@@ -29,6 +29,10 @@ Rounds::Rounds(BrokerParts& parts, LoopRules& rules, InputRouter& inputs)
 }
 
 void Rounds::tick(std::uint64_t now_us) {
+  const std::uint64_t passed_ms = (now_us - std::exchange(last_tick_us_, now_us)) / 1000 *
+                                  loop_.node.options.cluster.time_scale;
+  if (loop_.now_ms >= last_tick_ms_ + passed_ms + timing::kMaxClockDifferenceMs)
+    loop_.stepped_ms = loop_.now_ms;
   // Skip the first tick after a pause of the process, so that pending input is read before any
   // client times out.
   const bool late = loop_.now_ms - std::exchange(last_tick_ms_, loop_.now_ms) > kStandstillMs;

@@ -31,7 +31,8 @@ class Rounds {
   LoopRules& rules_;
   InputRouter& inputs_;
   mqtt::TimeMs last_tick_ms_ = loop_.now_ms;
-  bool stood_still_ = false;  // the last tick followed a pause of the process
+  std::uint64_t last_tick_us_ = 0;  // by the monotonic clock
+  bool stood_still_ = false;        // the last tick followed a pause of the process
 };
 
 }  // namespace skald::broker

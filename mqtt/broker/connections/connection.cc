@@ -511,6 +511,7 @@ void Connection::watch_over(std::uint64_t heard_ms) {
     close(codec::ReasonCode::maximum_connect_time, End::not_authorized, "the login has expired");
     return;
   }
+  heard_ms = std::max(heard_ms, loop().stepped_ms);  // a step of node time is no silence
   std::uint64_t next = expires_ms_;
   if (session_.keep_alive_s() > 0) {
     const std::uint64_t timeout = session_.keep_alive_s() * 1500ULL;  // [MQTT-3.1.2-22]

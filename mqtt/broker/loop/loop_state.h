@@ -80,8 +80,9 @@ class LoopState {
 
   const Node node;
   const std::uint16_t index;
-  mqtt::TimeMs now_ms;         // the time of the current input
-  bool cannot_commit = false;  // the disk is failing, or a stopping node has given up on commits
+  mqtt::TimeMs now_ms;          // the time of the current input
+  mqtt::TimeMs stepped_ms = 0;  // when node time last leapt ahead of the monotonic clock
+  bool cannot_commit = false;   // the disk is failing, or a stopping node has given up on commits
   StorageAccounts accounts{node, now_ms, cannot_commit};
   tenant::Budget transit_memory;  // bytes of copies on their way to ranges and other nodes
   tenant::Pool input_aside{transit_memory};  // input of paused clients that owe acks

@@ -200,6 +200,11 @@ class MqttNode final : private broker::Shared {
   /// Sets it to `us` since 1970.
   void set_clock(Micros us);
   MachineClock& machine_clock() { return machine_clock_; }
+  std::uint64_t node_us() const { return wall_us(); }
+  /// See Clock::time_of_day_ms().
+  std::uint64_t time_of_day_ms() const {
+    return time_.time_of_day() ? wall_time().of(wall_us() / 1000) : machine_ms();
+  }
   /// Freezes the process for `duration`.
   void pause(Micros duration);
   /// Stops the node as SIGTERM does. Requires: state().has_loops().
@@ -405,10 +410,6 @@ class MqttNode final : private broker::Shared {
   void awake(Letter letter);
   Micros monotonic_us() const { return machine_clock_.boot_us(); }
   std::uint64_t wall_us() const { return time_.read(monotonic_us()); }
-  /// See Clock::time_of_day_ms().
-  std::uint64_t time_of_day_ms() const {
-    return time_.time_of_day() ? wall_time().of(wall_us() / 1000) : machine_ms();
-  }
   std::uint64_t machine_ms() const { return machine_clock_.wall_us() / 1000; }
   WallTime wall_time() const override { return time_.time_of_day().value_or(clock_.wall_time()); }
   unsigned first_inbox_ranges() const { return alone() ? 4 : 2; }

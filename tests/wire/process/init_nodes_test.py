@@ -6,9 +6,11 @@ import re
 import shutil
 import socket
 import ssl
+import time
 import types
 
 from tests.docs.page import blocks
+from tests.wire.clocks import WallClock
 from tests.wire.harness import OWN, folder, have, main, slow
 from tests.wire.listeners.transports import TlsClient, WebClient
 from tests.wire.messages import acked
@@ -37,13 +39,19 @@ class Site:
     def data(self, number):
         return f"{self.place}/node{number}/data"
 
-    def start(self, *numbers):
+    def launch(self, *numbers):
         for number in numbers:
             file = self.place / f"node{number}.toml"
             file.write_text(re.sub(r"(?<=port = |\.0\.0\.1:)\d+",
                                    lambda port: str(self.port(int(port[0]))),
                                    (self.place / f"node{number}/skald.toml").read_text()))
             self.nodes[number] = Node(arguments=("--config", str(file)), wait=False)
+
+    def start(self, *numbers):
+        self.launch(*numbers)
+        self.wait(*numbers)
+
+    def wait(self, *numbers):
         for number in numbers:
             until(lambda n=number: run("ctl", "--data", self.data(n), "health")[0] == 0,
                   f"node{number} is ready", LONG)
@@ -178,6 +186,35 @@ def test_the_token_for_metrics_can_only_read():
         token, api = (one.place / "metrics.token").read_text().strip(), Endpoint(one.port(9883))
         equal([api.raw("GET", "/metrics", given)[0] for given in (None, token)], [401, 200])
         equal(api.call("POST", "kick", token, client="a")[0], 403)
+
+
+@slow
+@OWN
+def test_a_node_that_starts_in_1970_is_named_and_joins_once_its_clock_is_right():
+    with site("node1", "node2", "node3") as three:
+        def told(number, question):
+            return "".join(run("ctl", "--data", three.data(number), question)[1:])
+
+        clock = WallClock(str(three.place))
+        three.start(1, 2, 3)
+        three.nodes[3].kill()
+        clock.step(100 - int(time.time()))
+        for is_blank in (False, True):
+            if is_blank:
+                three.nodes[3].kill()
+                shutil.rmtree(three.data(3))
+                clock.step(100 - int(time.time()))
+            with clock.in_force():
+                three.launch(3)
+            for number in (3, 1):
+                until(lambda n=number: re.search('clock_wrong "node3".*precedes', told(n, "problems")),
+                      f"node{number} names the clock", LONG)
+            check("precedes its certificates" in told(3, "health"), "the reason in its health")
+            three.nodes[3].wait_for_log("clock of this node precedes its certificates")
+            three.nodes[1].wait_for_log("clock of node3 precedes the certificate of node1")
+            clock.step(0)
+            three.wait(3)
+            until(lambda: "clock_wrong" not in told(1, "problems"), "the problem ends", LONG)
 
 
 if __name__ == "__main__":
