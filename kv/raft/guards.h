@@ -1,7 +1,7 @@
 // The safety checks of the Raft core that a sabotage build can switch off (config/base/guard.h).
 //
 // The table gives each guard's number, its name, the rule that it enforces, and the checker that
-// must notice its absence. Raft has the numbers 1 to 99, 921 and 922, which are never reused.
+// must notice its absence. Raft has the numbers 1 to 99, which are never reused.
 #pragma once
 
 #include "config/base/guard.h"
@@ -67,8 +67,8 @@ namespace skald::raft {
   X(48, NoStateNoAck, "a replica that has discarded its state takes no entries", "liveness")       \
   X(49, VoidAcksForgotten, "a leader forgets the acks of such a replica", "liveness")              \
   X(50, CommitLearned, "a leader learns from such a replica what is committed", "liveness")        \
-  X(921, CommitsCompared, "a follower compares its committed entries with the leader's", "P17")    \
-  X(922, TermsOutliveLog, "before a snapshot, a leader tells where its terms began", "P17")
+  X(51, CommitsCompared, "a follower compares its commits with the leader's log", "golden script") \
+  X(52, TermsOutliveLog, "before a snapshot, a leader tells where terms began", "golden script")
 
 SKALD_MAKE_GUARDS(SKALD_RAFT_GUARDS)
 

@@ -418,6 +418,7 @@ Status DataDirectory::set_aside() {
   for (const std::string_view file : kCheckedFiles) {
     const std::string name = "/" + std::string(file);
     const Result<std::string> content = read_file(files_, path_ + name);
+    if (!content && !content.error().is_damage) return content.error();
     if (Status s = content ? replace_file(files_, part + name, *content) : Status(); !s) return s;
   }
   for (const char* name : {"/log", "/stores"}) {

@@ -190,6 +190,14 @@ class Interpreter {
     world_.crash(line.id(0));
     return "";
   }
+  std::string copy(const Line& line) {
+    world_.copy(line.id(0));
+    return "";
+  }
+  std::string reset(const Line& line) {
+    world_.reset(line.id(0));
+    return "";
+  }
   std::string restart(const Line& line) {
     world_.restart(line.id(0));
     return "";
@@ -244,6 +252,7 @@ std::string Interpreter::execute(const std::string& text) {
       {"snapshot", &Interpreter::snapshot}, {"stabilize", &Interpreter::stabilize},
       {"status", &Interpreter::status},     {"log", &Interpreter::log},
       {"network", &Interpreter::network},   {"forge", &Interpreter::forge},
+      {"copy", &Interpreter::copy},         {"reset", &Interpreter::reset},
   };
   const Line line(text);
   const auto handler = kHandlers.find(line.verb);

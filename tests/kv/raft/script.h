@@ -15,6 +15,7 @@
 //   drop            drops all messages in flight
 //   block A B       drops messages from A to B, until `unblock`
 //   crash ID        crashes the replica, and drops the messages in flight to it
+//   copy ID         copies its disk     reset ID    crashes it, and restarts it from that copy
 //   apply ID     restart ID     compact ID index     snapshot FROM TO [lost]
 //   stabilize [ID ...] [quiet]     runs these replicas (or all) until they have no work left
 //   status [ID]     log ID     network

@@ -100,6 +100,12 @@ void World::crash(ReplicaId id) {
 
 void World::restart(ReplicaId id) { start(at(id)); }
 
+void World::reset(ReplicaId id) {
+  crash(id);
+  static_cast<Durable&>(at(id)) = copies_.at(id);
+  restart(id);
+}
+
 void World::snapshot(ReplicaId from, ReplicaId to, bool reported) {
   Replica& sender = at(from);
   Replica& receiver = at(to);

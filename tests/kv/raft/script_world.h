@@ -19,17 +19,21 @@
 
 namespace skald::raft::script {
 
-struct Replica {
-  Options options;
+/// The part of a replica that survives a crash.
+struct Durable {
   MemoryLog disk;
   HardState hard_state;
-  std::deque<Write> queue;
-  std::deque<Entry> to_apply;
   // The applied state is stored durably with its index and configuration, as in kv/range.
   Index applied = 0;
   Term applied_term = 0;
   Config config;
   std::vector<std::string> state;
+};
+
+struct Replica : Durable {
+  Options options;
+  std::deque<Write> queue;
+  std::deque<Entry> to_apply;
   std::vector<std::string> staged;  ///< state of a received snapshot that is not yet on disk
   std::unique_ptr<Raft> raft;       ///< null while crashed
 };
@@ -48,6 +52,8 @@ class World {
   void apply(ReplicaId id);
   void crash(ReplicaId id);
   void restart(ReplicaId id);
+  void copy(ReplicaId id) { copies_[id] = at(id); }
+  void reset(ReplicaId id);
   /// Delivers a snapshot of the applied state of replica `from` to replica `to`. If `reported` is
   /// set, the sender learns that the transfer has succeeded.
   void snapshot(ReplicaId from, ReplicaId to, bool reported);
@@ -70,6 +76,7 @@ class World {
   bool stabilize_one(ReplicaId id, const std::vector<ReplicaId>& ids, std::string& out);
 
   std::map<ReplicaId, Replica> replicas_;
+  std::map<ReplicaId, Durable> copies_;
   std::deque<Message> network_;
   std::set<std::pair<ReplicaId, ReplicaId>> blocked_;
 };

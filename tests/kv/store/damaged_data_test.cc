@@ -224,6 +224,27 @@ BOOST_AUTO_TEST_CASE(an_interrupted_rebuild_leaves_all_or_damage_or_a_new_node) 
   }
 }
 
+BOOST_AUTO_TEST_CASE(data_that_is_set_aside_is_whole_despite_an_interruption) {
+  FaultFileSystem original(1);
+  const auto expected = make_node(original);
+  for (std::uint64_t call = 1;; ++call) {
+    FaultFileSystem files(call);
+    original.copy_to(files);
+    auto directory = must(DataDirectory::open(files, "/data", NodeId{77}));
+    files.fail_at(files.calls() + call, ENOSPC);
+    const bool is_done = directory->set_aside().ok();
+    files.fail_at(0, 0);
+    directory.reset();
+    directory = must(DataDirectory::open_damaged(files, "/data", NodeId{78}));
+    if (!files.exists("/data/outdated")) BOOST_TEST(directory->set_aside().ok(), call);
+    BOOST_TEST(directory->rebuild(NodeId{78}, ClusterId{5}, 1).ok(), call);
+    BOOST_TEST(directory->empty(NodeId{79}).ok(), call);
+    Node aside = must(start(files, "/data/outdated"));
+    BOOST_TEST((aside.directory->node() == NodeId{77} && *whole(aside) == expected), call);
+    if (is_done) break;
+  }
+}
+
 BOOST_AUTO_TEST_CASE(each_missing_file_is_refused_or_harmless) {
   FaultFileSystem original(1);
   const auto expected = make_node(original);

@@ -252,6 +252,10 @@ int FaultFileSystem::rename(const std::string& from, const std::string& to) {
   const auto found = names_.find(from);
   if (found == names_.end()) return -ENOENT;
   change(directory_of(to), {from, to, found->second});
+  for (const auto& [path, file] : std::map(names_)) {
+    if (path.starts_with(from + "/"))
+      change(directory_of(to), {path, to + path.substr(from.size()), file});
+  }
   return dying_ ? -EIO : 0;
 }
 

@@ -227,6 +227,9 @@ class MqttNode final : private broker::Shared {
   void rot(Rot how, StoreKind kind = StoreKind::inbox);
   /// Like `skald ctl scrub --no-wait`.
   void scrub() { health_.ask_now(wall_us() / 1000); }
+  /// The operator deletes the file COUNTERS or REBUILT. Requires: the node is down.
+  void delete_counters() { directory_.counters = Directory{}.counters; }
+  void forget_rebuild() { directory_.rebuilt_ms = 0; }
   /// The operator deletes the data that a rebuild has set aside.
   void delete_set_aside() { directory_.set_aside_bytes = health_.set_aside_bytes = std::nullopt; }
   const host::DiskHealth& disk_health() const { return health_; }

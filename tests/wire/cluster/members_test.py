@@ -1,4 +1,4 @@
-"""Nodes that differ from the others: with an outdated data directory, a new disk or a full one,
+"""Nodes that differ from the others: with a new disk or a full one,
 without inboxes, without seeds, with splits that are only in their logs."""
 import contextlib
 import itertools
@@ -26,82 +26,6 @@ def order(node, payload):
 def expect_orders(node, *payloads):
     client = node.client("away", 4, clean=False)
     equal(tuple(client.next().payload for _ in payloads), payloads, "the queue")
-
-
-def counter_of(cluster, index, at):
-    """That of node `index`, as node `at` has stored it."""
-    node = id_of(cluster, index)
-    try:
-        with open(os.path.join(cluster.data(at), "COUNTERS"), encoding="ascii") as file:
-            return max([int(line.split()[1], 16) for line in file if line.startswith(node)] or [0])
-    except FileNotFoundError:
-        return 0
-
-
-def copy_and_go_on(cluster):
-    """Copies the directory of the third node while that is down, then lets it serve again."""
-    leave_session(cluster.nodes[0])
-    until(lambda: counter_of(cluster, 2, at=0) >= 2, "it has counted")
-    cluster.kill(2)
-    copy = cluster.data(2) + "-copy"
-    shutil.copytree(cluster.data(2), copy, ignore=shutil.ignore_patterns("ctl"))
-    cluster.start(2).wait_until_it_serves(READY)
-    order(cluster.nodes[2], b"after the copy")
-    until(lambda: counter_of(cluster, 2, at=0) >= 3, "it has counted again")
-    return copy
-
-
-def roll_back(cluster, copy):
-    cluster.kill(2)
-    shutil.rmtree(cluster.data(2))
-    os.rename(copy, cluster.data(2))
-
-
-def expect_refusal(cluster, proof):
-    node, cluster.nodes[2] = cluster.start(2), None
-    equal(node.ended(READY), 1, "exit code")
-    check(node.logged(f"data-3 is an outdated data directory: .*{proof}.*Choices"), node.log[-3:])
-
-
-@slow
-@OWN
-@memory(400)
-def test_an_outdated_directory_is_refused_and_an_empty_one_takes_its_seats():
-    with Cluster() as cluster:
-        roll_back(cluster, copy_and_go_on(cluster))
-        expect_refusal(cluster, "has seen this node with a newer one")
-        expect_refusal(cluster, "an earlier start")
-        shutil.rmtree(cluster.data(2))
-        cluster.start(2).wait_until_it_serves(READY)
-        wait_for_inbox_voters(cluster, (0, 1, 2))
-        expect_orders(cluster.nodes[2], b"after the copy")
-
-
-@slow
-@OWN
-@memory(400)
-def test_counters_outlive_all_nodes_unless_an_operator_deletes_them():
-    with Cluster() as cluster:
-        roll_back(cluster, copy_and_go_on(cluster))
-        cluster.kill(0)
-        cluster.kill(1)
-        cluster.start(0)
-        expect_refusal(cluster, "node1")
-        cluster.kill(0)
-        for index in range(3):
-            os.remove(os.path.join(cluster.data(index), "COUNTERS"))
-        cluster.start_all()
-
-
-@slow
-@OWN
-@memory(400)
-def test_a_copy_of_the_same_minute_is_found_by_its_log():
-    with Cluster() as cluster:
-        copy = copy_and_go_on(cluster)
-        shutil.copy(os.path.join(cluster.data(2), "COUNTERS"), copy)
-        roll_back(cluster, copy)
-        expect_refusal(cluster, "lacks entry")
 
 
 @slow
