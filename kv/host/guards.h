@@ -34,7 +34,7 @@ namespace skald::host {
   X(628, SnapshotSizeFirst, "a snapshot that is too large does not begin", "P9")               \
   X(630, SnapshotLeavesRoom, "in the reserve, a snapshot leaves room to compact it", "P9")     \
   X(631, BacklogDelays, "writes wait for compactions that would run out of room", "P9")        \
-  X(923, ApartIsDeaf, "a node that is outdated or ahead neither votes nor acks", "P17")
+  X(923, ApartNeverAcks, "a node that is outdated or ahead neither votes nor acks", "P17")
 
 SKALD_MAKE_GUARDS(SKALD_HOST_GUARDS)
 

@@ -155,7 +155,7 @@ void Store::watch_health() {
   if (options_.alone) return;
   const DiskHealth health = environment_.disk_health();
   order_ = health.order;
-  is_apart_ = health.is_apart() && SKALD_GUARD(Guard::kApartIsDeaf);
+  is_apart_ = health.is_apart() && SKALD_GUARD(Guard::kApartNeverAcks);
   if (health.is_damaged()) condition_ = std::max(condition_, landscape::Condition::damaged);
   if (host_ && condition_ != landscape::Condition::sound) {
     wake();
@@ -360,7 +360,7 @@ void Store::answer(std::uint64_t id, NodeId from, range::Reply reply) {
 
 void Store::hear(NodeId from, wire::StoreFrame frame) {
   // Do not wait for the next tick, because the other nodes accept an outdated node at once.
-  if (environment_.disk_health().is_apart() && SKALD_GUARD(Guard::kApartIsDeaf)) return;
+  if (environment_.disk_health().is_apart() && SKALD_GUARD(Guard::kApartNeverAcks)) return;
   if (const auto* other = std::get_if<wire::Other>(&frame)) {
     return application_.hear(from, other->bytes);
   }
