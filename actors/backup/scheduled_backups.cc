@@ -13,12 +13,17 @@
 #include "actors/store/restore.h"
 #include "config/keys.h"
 #include "mqtt/admin/operations/overview.h"
+#include "mqtt/records/notes.h"
 
 namespace skald::actors {
 
 namespace {
 
 std::uint64_t wall_s() { return Clock::wall_ms() / 1000; }
+
+bool is_meant(const NodeState& node) {
+  return records::noted(*node.records.newest(), records::own_data_key()) != 0;
+}
 
 /// Fails if the bytes would leave the disk of the node's data less than twice its reserve. Tenants
 /// are refused well before the reserve itself.
@@ -60,17 +65,15 @@ void ScheduledBackups::look(const config::BackupOptions& options) {
     schedule_.reset();
     return node_.backups.publish(nullptr);
   }
-  if (!schedule_ || options != options_) {
-    options_ = options;
-    directory_.emplace(options.directory, node_.options.node.name);
-    schedule_.emplace(options);
-    backup_error_.clear();
-    command_error_.clear();
-  }
-  if (const std::uint64_t now_s = wall_s(); schedule_->next_s(now_s) <= now_s) {
-    Status done = open();
-    if (done && schedule_->next_s(now_s) <= now_s && node_.state().has_loops())
-      done = back_up(now_s);
+  if (!schedule_ || options != options_) begin(options);
+  const std::uint64_t now_s = wall_s();
+  const node::State state = node_.state();
+  schedule_->tick(now_s, state.clock_in_doubt);
+  const bool was_confirmed = !info_.other_data.empty() && is_meant(node_) && backup_error_.empty();
+  if (schedule_->next_s(now_s) <= now_s || (state.has_loops() && (!is_checked_ || was_confirmed))) {
+    Status done = state.has_loops() ? check_origin() : Status{};
+    if (done) done = open();
+    if (done && schedule_->next_s(now_s) <= now_s && state.has_loops()) done = back_up(now_s);
     if (ask_.is_stopping()) return;
     backup_error_ = done ? "" : done.error().message;
     if (!done) {
@@ -79,8 +82,38 @@ void ScheduledBackups::look(const config::BackupOptions& options) {
       schedule_->failed(wall_s());
     }
   }
-  if (const std::uint64_t backup_s = schedule_->to_send_s(wall_s(), notes_)) run_command(backup_s);
+  schedule_->tick(wall_s(), node_.state().clock_in_doubt);
+  const std::uint64_t backup_s = schedule_->to_send_s(wall_s(), notes_);
+  if (backup_s != 0 && info_.other_data.empty()) run_command(backup_s);
   report(false);
+}
+
+void ScheduledBackups::begin(const config::BackupOptions& options) {
+  options_ = options;
+  directory_.emplace(options.directory, node_.options.node.name);
+  schedule_.emplace(options);
+  is_checked_ = false;
+  info_.other_data.clear();
+  backup_error_.clear();
+  command_error_.clear();
+}
+
+/// Chooses the folder. Requires: the node serves, so that its records are current.
+Status ScheduledBackups::check_origin() {
+  is_checked_ = true;
+  const auto status = admin::expect<admin::ClusterStatus>(ask_(admin::ShowStatus{}));
+  if (!status) return status.error();
+  cluster_ = status->cluster;
+  self_ = status->self;
+  info_.other_data.clear();
+  directory_.emplace(options_.directory, node_.options.node.name);
+  if (Status opened = open(); !opened) return opened;
+  if (schedule_->size() == 0 || is_meant(node_) ||
+      !notes_.are_of_other_data(cluster_.value, self_.value))
+    return {};
+  info_.other_data = directory_->path_of(schedule_->last_s(UINT64_MAX));
+  directory_.emplace(options_.directory + "/unconfirmed", node_.options.node.name);
+  return {};
 }
 
 /// Reads the directory before each backup, because an operator may have moved files away.
@@ -121,10 +154,10 @@ Status ScheduledBackups::back_up(std::uint64_t now_s) {
 }
 
 Status ScheduledBackups::note_origin(std::uint64_t now_s) {
-  const auto status = admin::expect<admin::ClusterStatus>(ask_(admin::ShowStatus{}));
-  if (!status) return status.error();
-  const std::uint64_t id = status->cluster ? status->cluster.value : status->self.value;
-  if (notes_.continue_with(id, schedule_->last_s(now_s))) {
+  // By a wrong clock, the earlier backups cannot be told from the later ones.
+  if (schedule_->is_in_doubt() && schedule_->size() > 0) return {};
+  const std::uint64_t id = cluster_ ? cluster_.value : self_.value;
+  if (notes_.continue_with(id, schedule_->last_s(now_s), now_s)) {
     log_warning(
         "backup: {} and older files may be of other data than this node has now, so they stay "
         "until you delete them",

@@ -2,6 +2,9 @@
 //
 // Owned by the admin actor. It follows the reloads of the configuration, and reports through
 // NodeState::backups. A file gets its name only after it has been read back and verified.
+//
+// A node that has started without its data writes to a folder of its own, and runs no command. So
+// its backups neither displace the good ones, nor pass for the newest.
 #pragma once
 
 #include <atomic>
@@ -30,6 +33,8 @@ class ScheduledBackups {
  private:
   // These run on the thread.
   void look(const config::BackupOptions& options);
+  void begin(const config::BackupOptions& options);
+  Status check_origin();
   Status open();
   Status back_up(std::uint64_t now_s);
   Status note_origin(std::uint64_t now_s);
@@ -44,6 +49,9 @@ class ScheduledBackups {
   std::optional<BackupDirectory> directory_;
   std::optional<node::BackupSchedule> schedule_;
   node::BackupNotes notes_;
+  bool is_checked_ = false;  // check_origin() has run with these options
+  ClusterId cluster_;
+  NodeId self_;
   std::string backup_error_;
   std::string command_error_;
   admin::BackupInfo info_;

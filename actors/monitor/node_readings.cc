@@ -45,6 +45,7 @@ void add_readings(const NodeState& node, problem::Readings& now) {
   }
   if (const auto backups = node.backups.newest()) {
     now.backup_error = backups->error;
+    now.backup_of_other_data = backups->other_data;
     now.backup_due_ms = backups->next_ms;
   }
   for (const admin::SinkInfo& sink : node.sinks.all())

@@ -19,6 +19,7 @@
 #include "kv/timing.h"
 #include "mqtt/broker/restore/restored_sessions.h"
 #include "mqtt/node/start_clock.h"
+#include "mqtt/records/notes.h"
 #include "mqtt/records/state.h"
 #include "mqtt/retain/record.h"
 
@@ -151,6 +152,9 @@ class Restoring {
     if (written) {
       broker::RestoredRecords last = queues_.finish(stamp_us_, Clock::wall_ms() * 1000);
       for (const std::string& title : last.replaced) notes.push_back(title + setup::kFileWins);
+      records::Change meant = records::note(records::own_data_key(), 1);
+      last.dist.push_back({range::Write::Kind::put, std::string(records::kStoredPrefix) + meant.key,
+                           std::move(meant.value)});
       written = write_restored(std::move(last));
     }
     if (written) written = write_replicas(**log);

@@ -41,6 +41,14 @@ constexpr KindInfo kKinds[] = {
    "The last messages and commands that this single node acknowledged before its start are gone.",
    "The disk has lost writes that it had confirmed; `skald ctl scrub` checks the other files.",
    "Repeat recent changes of users and rights, replace the disk, and `skald ctl mute data_lost`."},
+  {Kind::data_missing, "data_missing", Severity::error, lasting(0),
+   "a node",
+   "The node has started empty, though its backups are of other data: sessions, messages and "
+   "stored users are missing.",
+   "Check that the disk of `node.data_dir` is mounted; `skald ctl verify FILE` shows what a backup "
+   "has.",
+   "Stop the node, and mount its disk or restore a backup; if it is meant to be empty, run "
+   "`skald ctl confirm`."},
   {Kind::salvage_unconfirmed, "salvage_unconfirmed", Severity::error, lasting(0),
    "the cluster",
    "Clients from other machines and stored tokens are refused, because rights may have changed.",

@@ -17,6 +17,7 @@ enum class Kind : std::uint8_t {
   rebuild_waits,
   data_set_aside,
   data_lost,
+  data_missing,
   salvage_unconfirmed,
   clock_wrong,
   node_silent,

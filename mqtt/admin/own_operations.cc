@@ -124,6 +124,12 @@ void OwnOperations::handle(Scrub&, const Requester& by) {
 
 template <>
 void OwnOperations::handle(ConfirmSalvage&, const Requester& by) {
+  if (std::ranges::any_of(host_.problems().problems(), [](const problem::Problem& one) {
+        return one.key.kind == problem::Kind::data_missing;
+      }))
+    return calls_.commit({records::note(records::own_data_key(), 1)},
+                         Done{"backups go on with the new data, and the earlier ones stay"},
+                         by.reply);
   if (!records::is_unconfirmed(*node_.records()))
     return by.reply(Done{"nothing waits to be confirmed"});
   calls_.commit({{records::unconfirmed_key()}}, Done{"all clients and tokens are admitted again"},

@@ -23,10 +23,16 @@ struct BackupNotes {
   std::uint64_t spared_s = 0;  ///< backups up to this one are of other data, and are never deleted
   std::uint64_t sent_s = 0;    ///< the last backup for which `[backup] command` has succeeded
 
-  /// Call it before a backup of `id` follows the one of `last_s`. A node that has lost its data has
-  /// a new id, and its empty backups must not displace the good ones. Returns true in that case,
-  /// and also for backups without notes, whose origin is unknown.
-  bool continue_with(std::uint64_t id, std::uint64_t last_s) {
+  /// True if the existing backups are of data that neither this cluster nor this node is. Unless
+  /// that was meant (records::own_data_key()), the node has started without its data.
+  bool are_of_other_data(std::uint64_t cluster, std::uint64_t node) const {
+    return origin != 0 && origin != cluster && origin != node;
+  }
+  /// Call it before a backup of `id` follows the one of `last_s`. Restored or new data has a new
+  /// id, and its backups must not displace the earlier ones. Returns true in that case, and also
+  /// for backups without notes, whose origin is unknown.
+  bool continue_with(std::uint64_t id, std::uint64_t last_s, std::uint64_t now_s) {
+    if (spared_s > now_s) spared_s = last_s;  // a clock that was ahead would spare all for years
     const bool differs = origin != id && last_s > spared_s;
     if (differs) spared_s = last_s;
     origin = id;
@@ -39,6 +45,8 @@ class BackupSchedule {
   /// The pause after a failure. It doubles with each further one, and ends with the interval.
   static constexpr std::uint64_t kRetryS = 15;
   static constexpr std::uint64_t kCommandRetryS = 60;
+  /// A step of the clock beyond kLeapS puts it in doubt for kDoubtS, as such a gap at a start does.
+  static constexpr std::uint64_t kLeapS = 30 * 86'400, kDoubtS = 86'400;
 
   /// Requires: `options` are valid.
   explicit BackupSchedule(const config::BackupOptions& options)
@@ -49,6 +57,15 @@ class BackupSchedule {
 
   /// Sets the times at which the existing backups began.
   void found(std::set<std::uint64_t> made) { made_ = std::move(made); }
+
+  /// Call it before each decision, with State::clock_in_doubt. While the clock is in doubt, no
+  /// backup is deleted or sent: the command may delete remote ones by their age.
+  void tick(std::uint64_t now_s, bool clock_in_doubt) {
+    if (trusted_s_ != 0 && now_s > trusted_s_ + kLeapS) leapt_s_ = now_s;
+    is_in_doubt_ = clock_in_doubt || (leapt_s_ != 0 && now_s - leapt_s_ < kDoubtS);
+    trusted_s_ = is_in_doubt_ ? 0 : now_s;
+  }
+  bool is_in_doubt() const { return is_in_doubt_; }
 
   /// The newest backup; 0 if there is none. One from the future does not count, because a clock
   /// that was wrong would otherwise stop all backups.
@@ -74,6 +91,7 @@ class BackupSchedule {
     pause_s_ = 0;
     command_failed_s_ = 0;
     const auto newest = made_.insert(began_s).first;
+    if (is_in_doubt_) return {};
     std::vector<std::uint64_t> surplus(made_.begin(), newest);
     std::erase_if(surplus, [&notes](std::uint64_t one_s) { return one_s <= notes.spared_s; });
     surplus.resize(surplus.size() - std::min<std::size_t>(surplus.size(), keep_ - 1));
@@ -82,7 +100,7 @@ class BackupSchedule {
   }
   /// The backup for which `[backup] command` should run now; 0 if there is none.
   std::uint64_t to_send_s(std::uint64_t now_s, const BackupNotes& notes) const {
-    const bool pauses = now_s - command_failed_s_ < kCommandRetryS;
+    const bool pauses = is_in_doubt_ || now_s - command_failed_s_ < kCommandRetryS;
     return has_command_ && !pauses && last_s(now_s) != notes.sent_s ? last_s(now_s) : 0;
   }
   void command_failed(std::uint64_t now_s) { command_failed_s_ = now_s; }
@@ -96,7 +114,10 @@ class BackupSchedule {
   std::uint64_t command_failed_s_ = 0;
   std::set<std::uint64_t> made_;
   std::uint64_t failed_s_ = 0;
-  std::uint64_t pause_s_ = 0;  // 0 unless the last try has failed
+  std::uint64_t pause_s_ = 0;    // 0 unless the last try has failed
+  std::uint64_t trusted_s_ = 0;  // of the last tick; 0 if the clock was in doubt then
+  std::uint64_t leapt_s_ = 0;
+  bool is_in_doubt_ = false;
 };
 
 }  // namespace skald::node

@@ -114,6 +114,10 @@ void add_files(const std::string& name, const Readings& now, Symptoms& to) {
     const std::size_t end = warning.find("; ");
     to.add(Kind::role_mistake, {}, warning.substr(0, end), warning.substr(end + 2));
   }
+  if (!now.backup_of_other_data.empty()) {
+    to.add(Kind::data_missing, {}, name,
+           now.disk.path + " lacks the data of " + now.backup_of_other_data);
+  }
   if (!now.backup_error.empty()) {
     to.add(Kind::backup_failed, {}, name, now.backup_error);
   } else if (now.backup_due_ms != 0 && now.now.wall_ms > now.backup_due_ms + kOverdueMs) {

@@ -82,7 +82,8 @@ struct Readings {
   std::shared_ptr<const Tokens> tokens{};
   std::vector<Keys> keys{};
   std::string backup_error{};
-  std::uint64_t backup_due_ms = 0;  ///< wall time; 0 without a schedule
+  std::string backup_of_other_data{};  ///< see admin::BackupInfo::other_data
+  std::uint64_t backup_due_ms = 0;     ///< wall time; 0 without a schedule
   std::vector<Integration> sinks{};
   std::vector<Integration> bridges{};
 };

@@ -31,6 +31,10 @@ inline std::string token_use_key(std::string_view name) {
   return key_of(Kind::note, "used/").append(name);
 }
 
+/// Exists if this data is meant to follow backups of other data: it was restored, or an operator
+/// has confirmed it.
+inline std::string own_data_key() { return key_of(Kind::note, "own-data"); }
+
 /// 0 if there is no such note.
 inline std::uint64_t noted(const Table& table, std::string_view key) {
   return Reader(table.find(key)).be64();

@@ -23,7 +23,10 @@ struct BackupInfo {
   std::uint64_t next_ms = 0;
   std::uint64_t failures = 0;  ///< since the node's start
   std::string error;           ///< why the last try has failed; empty if it has not
-  SKALD_RECORD(node, state, interval_s, last_ms, file, bytes, kept, next_ms, failures, error)
+  /// While the node has the problem `data_missing`: the newest backup of the data that it lacks.
+  std::string other_data;
+  SKALD_RECORD(node, state, interval_s, last_ms, file, bytes, kept, next_ms, failures, error,
+               other_data)
 };
 
 struct Backups {

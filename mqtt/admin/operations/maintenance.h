@@ -120,7 +120,7 @@ struct Scrub {
 struct ConfirmSalvage {
   static constexpr OperationInfo kInfo{
       .name = "confirm",
-      .help = "after a salvage: the users, roles, tokens and bans are right; admit all clients",
+      .help = "the users and rights are right after a salvage, or an empty start was meant",
       .role = config::Role::operate};
 };
 

@@ -49,6 +49,42 @@ BOOST_AUTO_TEST_CASE(files_from_the_future_neither_stop_nor_displace_backups) {
   BOOST_TEST(schedule.size() == 4U);
 }
 
+BOOST_AUTO_TEST_CASE(a_clock_in_doubt_deletes_and_sends_nothing) {
+  constexpr std::uint64_t kAhead = kToday + 3650 * kDay;
+  for (const bool is_at_start : {true, false}) {
+    BackupSchedule schedule({.directory = "d", .keep = 1, .command = "send"});
+    schedule.found({kToday - kDay});
+    if (!is_at_start) schedule.tick(kToday, false);
+    schedule.tick(kAhead, is_at_start);
+    BOOST_TEST(schedule.succeeded(kAhead).empty());
+    BOOST_TEST(schedule.to_send_s(kAhead, {}) == 0U);
+    schedule.tick(kToday + kDay, false);
+    BOOST_TEST(schedule.next_s(kToday + kDay) == kToday + kDay);
+    BOOST_TEST((schedule.succeeded(kToday + kDay) == Times{kToday - kDay}));
+    BOOST_TEST(schedule.to_send_s(kToday + kDay, {}) == kToday + kDay);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(doubt_ends_when_an_unset_clock_is_set_or_a_day_after_a_leap) {
+  BackupSchedule schedule(kNightly);
+  schedule.tick(5, true);
+  schedule.tick(kToday, false);
+  BOOST_TEST(!schedule.is_in_doubt());
+  for (const std::uint64_t hours : {0U, 23U, 24U}) {
+    schedule.tick(kToday + 99 * kDay + hours * kHour, false);
+    BOOST_TEST(schedule.is_in_doubt() == (hours < 24));
+  }
+}
+
+BOOST_AUTO_TEST_CASE(notes_tell_other_data_and_spare_nothing_of_the_future) {
+  BackupNotes notes{.origin = 7, .spared_s = kToday + 3650 * kDay};
+  BOOST_TEST(notes.are_of_other_data(0, 8));
+  BOOST_TEST(!notes.are_of_other_data(9, 7));  // a single node has founded a cluster
+  BOOST_TEST(!BackupNotes().are_of_other_data(0, 8));
+  notes.continue_with(7, kToday - kDay, kToday);
+  BOOST_TEST(notes.spared_s == kToday - kDay);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
