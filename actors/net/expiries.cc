@@ -12,6 +12,7 @@ void Expiries::set(std::vector<Expiry> all) {
   std::ranges::sort(all, {}, [](const Expiry& one) { return std::tie(one.file, one.at_s); });
   warned_s_ = 0;
   const std::lock_guard lock(mutex_);
+  node::note_renewals(all_, all);
   all_ = std::move(all);
 }
 

@@ -16,10 +16,15 @@ inline constexpr std::int64_t kDayS = 24 * kHourS;
 /// How long before an end its warning begins.
 inline constexpr std::int64_t kNoticeS = 30 * kDayS;
 
+/// A certificate of up to a week is short-lived by design. One below 90 days may be.
+inline constexpr std::int64_t kWeekS = 8 * kDayS, kQuarterS = 89 * kDayS;
+
 /// The notice for a certificate of this life. Programs renew a short-lived one after at most two
 /// thirds, so it gets the last quarter. Otherwise it would seldom be without a warning.
-constexpr std::int64_t notice_s(std::int64_t life_s) {
-  return life_s > 2 * kNoticeS ? kNoticeS : std::max<std::int64_t>(life_s / 4, 0);
+/// `is_renewed`: it has replaced another one of less than kQuarterS.
+constexpr std::int64_t notice_s(std::int64_t life_s, bool is_renewed) {
+  const bool is_short = life_s <= (is_renewed ? kQuarterS : kWeekS);
+  return is_short ? std::max<std::int64_t>(life_s / 4, 0) : kNoticeS;
 }
 
 /// "expires in 3 days", or "has expired".
@@ -41,6 +46,7 @@ struct Expiry {
   std::string authority{};  ///< of a revocation list: the name of its issuer
   /// Of a missing list: the authority may sign only other authorities, whose lists are there.
   bool may_be_needless = false;
+  bool is_renewed = false;  ///< see notice_s()
 
   bool is_missing() const { return kind == Kind::revocation_list && at_s == 0; }
   /// A revocation list counts before its date, because it can only deny access. An authority may be
@@ -49,7 +55,7 @@ struct Expiry {
   bool fails(std::int64_t now_s) const { return at_s <= now_s || is_early(now_s); }
   /// The start of the warnings. A revocation list gets the last third of its life.
   std::int64_t warns_s() const {
-    if (kind != Kind::revocation_list) return at_s - notice_s(at_s - begins_s);
+    if (kind != Kind::revocation_list) return at_s - notice_s(at_s - begins_s, is_renewed);
     return at_s - std::clamp<std::int64_t>((at_s - begins_s) / 3, 0, kNoticeS);
   }
   bool warns(std::int64_t now_s) const { return now_s >= warns_s() || is_early(now_s); }
@@ -70,6 +76,19 @@ struct Expiry {
                              : expires_text(at_s - now_s);
   }
 };
+
+/// Sets Expiry::is_renewed in the files that follow those of `before`.
+inline void note_renewals(const std::vector<Expiry>& before, std::vector<Expiry>& all) {
+  for (Expiry& one : all) {
+    for (const Expiry& old : before) {
+      if (old.file != one.file || old.kind != one.kind) continue;
+      const bool is_same = old.at_s == one.at_s;
+      one.is_renewed =
+          is_same ? old.is_renewed : one.is_renewed || old.at_s - old.begins_s <= kQuarterS;
+      if (is_same) break;
+    }
+  }
+}
 
 /// At most one line for each file.
 struct ExpiryWarnings {

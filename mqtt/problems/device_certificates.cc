@@ -15,10 +15,6 @@ namespace {
 constexpr Format kCertificatesFormat{1, "certificates of a node's devices"};
 constexpr std::size_t kNamedMax = 5;
 
-bool is_short_lived(const auth::ShownCertificate& one) {
-  return node::notice_s(one.ends_s - one.issued_s) < node::kNoticeS;
-}
-
 /// Names the ones that end first.
 std::string detail_of(std::vector<const auth::ShownCertificate*>& all, std::int64_t now_s) {
   const auto named = all.begin() + std::min(all.size(), kNamedMax);
@@ -56,22 +52,20 @@ void DeviceCertificates::add(auth::ShownCertificate shown, std::int64_t now_s) {
 }
 
 void DeviceCertificates::note_renewal(const Known& old) {
-  if (is_short_lived(old.shown) && renewing_.size() < kTenantsMax)
+  if (old.shown.ends_s - old.shown.issued_s <= node::kQuarterS && renewing_.size() < kTenantsMax)
     renewing_.insert(old.shown.tenant);
 }
 
-/// A connected device may have renewed a short-lived certificate long ago, so that counts only if
-/// the device still logs in with it near its end. Until a tenant has renewed one, it may well have
-/// been made by hand, and gets at least three days.
+/// Until a tenant has renewed a short-lived certificate, one may well have been made by hand, and
+/// gets at least three days. A connected device may have renewed that of a week long ago, so it
+/// then counts only if the device still logs in with it near its end.
 std::int64_t DeviceCertificates::warns_s(const Known& one) const {
-  const auth::ShownCertificate& shown = one.shown;
-  const std::int64_t life_s = shown.ends_s - shown.issued_s;
+  const std::int64_t ends_s = one.shown.ends_s, life_s = ends_s - one.shown.issued_s;
   if (one.is_elsewhere || life_s < kFleetingS) return INT64_MAX;
-  if (!is_short_lived(shown)) return shown.ends_s - node::kNoticeS;
-  if (!renewing_.contains(shown.tenant))
-    return shown.ends_s - std::max(node::notice_s(life_s), 3 * node::kDayS);
-  const std::int64_t from_s = shown.ends_s - node::notice_s(life_s);
-  return one.login_s >= from_s ? from_s : INT64_MAX;
+  const bool renews = life_s <= node::kQuarterS && renewing_.contains(one.shown.tenant);
+  const std::int64_t from_s = ends_s - node::notice_s(life_s, renews);
+  if (!renews) return std::min(from_s, ends_s - 3 * node::kDayS);
+  return life_s > node::kWeekS || one.login_s >= from_s ? from_s : INT64_MAX;
 }
 
 std::string DeviceCertificates::look(const std::vector<std::string_view>& reports,
