@@ -30,9 +30,9 @@ enum class Kind : std::uint8_t {
   disk_fails,
   disk_full,
   disk_slow,
-  clock_in_doubt,
-  // the cluster
   clone_refused,
+  // the cluster
+  clock_in_doubt,
   link_broken,
   link_crowded,
   node_far,
