@@ -10,7 +10,7 @@ SHIM = r"""
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
-/* The file $WALL_STEP has the seconds of two steps: of the wall clock, and of the time since boot. */
+/* The file $WALL_STEP has two steps in seconds: of the wall clock and the time since boot. */
 int clock_gettime(clockid_t clock, struct timespec* now) {
   static int (*real)(clockid_t, struct timespec*);
   if (!real) *(void**)&real = dlsym(RTLD_NEXT, "clock_gettime");

@@ -195,6 +195,7 @@ def test_a_node_that_starts_in_1970_is_named_and_joins_once_its_clock_is_right()
         def told(number, question):
             return "".join(run("ctl", "--data", three.data(number), question)[1:])
 
+        named = 'clock_wrong "node3".*precedes'
         clock = WallClock(str(three.place))
         three.start(1, 2, 3)
         three.nodes[3].kill()
@@ -207,7 +208,7 @@ def test_a_node_that_starts_in_1970_is_named_and_joins_once_its_clock_is_right()
             with clock.in_force():
                 three.launch(3)
             for number in (3, 1):
-                until(lambda n=number: re.search('clock_wrong "node3".*precedes', told(n, "problems")),
+                until(lambda n=number: re.search(named, told(n, "problems")),
                       f"node{number} names the clock", LONG)
             check("precedes its certificates" in told(3, "health"), "the reason in its health")
             three.nodes[3].wait_for_log("clock of this node precedes its certificates")
