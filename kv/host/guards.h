@@ -21,8 +21,8 @@ namespace skald::host {
   X(412, DamagedCampaignsLast, "a damaged node campaigns after the others", "P13")             \
   X(413, LogOutlivesData, "a store whose data is damaged still votes and acks", "P13")         \
   X(414, DamageReported, "damage that a read has met becomes known", "P13")                    \
-  X(907, NoStampWithoutTime, "no leader stamps before its node's time is settled", "I1")       \
-  X(908, IdleStamps, "an idle node stamps each hour", "I1")                                    \
+  X(907, NoStampWithoutTime, "no leader stamps before its node's time is settled", "P17")      \
+  X(908, IdleStamps, "an idle node stamps each hour", "P17")                                   \
   X(620, BallastGivenUp, "a write that the disk refuses gets room from the ballast", "P9")     \
   X(621, BallastKept, "another program that fills the disk gets none of the ballast", "P9")    \
   X(622, GarbageFits, "with little room, garbage is reclaimed sooner", "P9")                   \

@@ -16,12 +16,12 @@ namespace skald::node {
   X(924, ApartNeverServes, "a node that is outdated or ahead does not serve", "P17")          \
   X(491, SetClockRemembered, "a start allows for a wall clock that was set ahead", "I1")      \
   X(492, LateInDoubt, "a start never takes a time beyond the wall clock", "I1")               \
-  X(901, LongGapIsOneDay, "a gap above 30 days without a witness counts as a day", "I1")      \
-  X(902, WitnessCounts, "a long gap counts if the clocks of a majority agree", "I1")          \
-  X(903, LowerMedian, "a cold start takes the lower median of the voters' clocks", "I1")      \
-  X(904, NoGapFromUnset, "a gap from the stamp of an unset clock counts as nothing", "I1")    \
-  X(905, UnsetIsNotStored, "an unset clock does not change the stored difference", "I1")      \
-  X(906, RestOfGapStored, "the rest of a gap joins the stored difference", "I1")
+  X(901, LongGapIsOneDay, "a gap above 30 days without a witness counts as a day", "P17")     \
+  X(902, WitnessCounts, "a long gap counts if the clocks of a majority agree", "P17")         \
+  X(903, LowerMedian, "a cold start takes the lower median of the voters' clocks", "P17")     \
+  X(904, NoGapFromUnset, "a gap from the stamp of an unset clock counts as nothing", "P17")   \
+  X(905, UnsetIsNotStored, "an unset clock does not change the stored difference", "P17")     \
+  X(906, RestOfGapStored, "the rest of a gap joins the stored difference", "P17")
 
 SKALD_MAKE_GUARDS(SKALD_NODE_GUARDS)
 

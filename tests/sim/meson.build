@@ -24,7 +24,7 @@ case_sources = files('cases/broker_cases.cc', 'cases/cluster_cases.cc',
   'cases/lease_loss_cases.cc', 'cases/weather_cases.cc', 'cases/presence_cases.cc',
   'cases/room_cases.cc', 'cases/retry_cases.cc', 'cases/stream_cases.cc', 'cases/receipt_cases.cc',
   'cases/budget_cases.cc', 'cases/level_cases.cc', 'cases/expiry_cases.cc',
-  'cases/rollback_cases.cc', 'cases/will_cases.cc')
+  'cases/rollback_cases.cc', 'cases/start_cases.cc', 'cases/will_cases.cc')
 sim_dependencies = [admin, range, route, landscape, kv_wire, broker, services, balancers, lifecycle,
   problems, session_testing, history_checker, linearizable]
 # clang 14 cannot compile coroutines with the sanitizer's check of function types.

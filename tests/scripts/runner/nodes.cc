@@ -60,8 +60,13 @@ bool Nodes::knows(std::string_view command) {
 }
 
 Lines Nodes::run(const std::string& command, Words& words, bool waits) {
-  if (command == "start")
-    return cluster_ ? start(take_nodes(words, false), waits) : found(words, waits);
+  if (command == "start" && !cluster_) return found(words, waits);
+  if (command == "start") {
+    const bool trusts_clock = words.flag("--trust-clock");
+    const std::vector<MqttNode*> nodes = take_nodes(words, false);
+    for (MqttNode* one : nodes) one->trusts_clock = trusts_clock;
+    return start(nodes, waits);
+  }
   if (command == "add") {
     words.end();
     prepare(cluster().add([](config::Options&) {}));

@@ -14,6 +14,8 @@ DATABASE = b"\x00\xb5\x00mosquitto db" + bytes(4) + (6).to_bytes(4, "big")
 
 # A command line, and words of the complaint about an option that cannot take effect there.
 REFUSED = (
+    ("node --trust-clock --check", "--trust-clock"),
+    ("node --trust-clock --print-config", "--trust-clock"),
     ("node --restore file --check", "--restore"),
     ("node --restore file --print-config", "--restore"),
     *((f"passwd bob --file new --delete {other}", "excludes")
