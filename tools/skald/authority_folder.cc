@@ -31,7 +31,7 @@ std::set<std::filesystem::path> entries_in(const std::filesystem::path& director
   return paths;
 }
 
-uid_t owner_of(const std::string& path) {
+uid_t folder_owner(const std::string& path) {
   struct stat status {};
   return lstat(path.c_str(), &status) == 0 ? status.st_uid : static_cast<uid_t>(-1);
 }
@@ -99,7 +99,7 @@ void AuthorityFolder::find_node_folders(const std::string& top) {
     std::error_code error;
     if (!exists(folder / "skald.toml", error) || equivalent(folder, top, error)) continue;
     // In a shared directory, another user could set up a folder in order to get a node's key.
-    if (owner_of(folder) != owner_of(top) && owner_of(folder) != 0) continue;
+    if (folder_owner(folder) != folder_owner(top) && folder_owner(folder) != 0) continue;
     const std::string trusted =
         text_or_nothing(folder / (of_ == Of::clients ? "clients-authority.pem" : "authority.pem"));
     if (std::ranges::any_of(authorities(), [&](const Authority* one) {

@@ -11,7 +11,7 @@ import time
 
 from tests.docs.page import blocks
 from tests.wire.harness import OWN, folder, main, memory, slow
-from tools.testbed import Cluster, check, equal, run, until, write_file
+from tools.testbed import Cluster, check, equal, run, until
 from tools.testbed.packets import publish
 
 DAY = 86400
@@ -54,9 +54,7 @@ class Certified(Cluster):
         pathlib.Path(self.config(index)).write_text(text, "utf-8")
 
     def renew(self, name, options=""):
-        for ending in ("pem", "key"):
-            (self.files / f"{name}.{ending}").unlink()
-        skald(self.place, f"skald cert --env Prod {options} {name}")
+        skald(self.place, f"{recipe('skald cert --renew')} {options} {name}")
 
     def reload(self, *indexes):
         for node in (self.nodes[index] for index in indexes):
@@ -137,7 +135,7 @@ def test_a_revoked_node_is_cut_off_and_its_name_stays_free():
         thief.wait_for_log("alert certificate revoked")
         check(not thief.logged("cluster: connected to"), "a blank node joins")
         cluster.kill(2)
-        cluster.renew("node3")
+        skald(cluster.place, recipe("skald cert node3"))
         config.write_text(honest, "utf-8")
         cluster.start(2).wait_until_it_serves(SETTLED)
         cluster.passes_messages(2, 0)
@@ -152,7 +150,7 @@ def test_certificates_are_watched_and_renewed_by_a_reload():
         cluster.start_all()
         node = cluster.nodes[0]
         node.wait_for_log("node1.pem: the certificate expires in (19|20) days")
-        equal([cluster.days_left(0, file) for file in ("node1.pem", "authority.pem")], [20, 3650])
+        equal([cluster.days_left(0, file) for file in ("node1.pem", "authority.pem")], [20, 10958])
         cluster.renew("node1", "--days 400")
         cluster.reload(0)
         renewed = ssl.PEM_cert_to_DER_cert((cluster.files / "node1.pem").read_text("ascii"))
@@ -172,15 +170,9 @@ def test_certificates_are_watched_and_renewed_by_a_reload():
 def test_the_authority_changes_in_three_reloads():
     with Certified(2) as cluster:
         cluster.start_all()
-        skald(cluster.place, "skald cert --dir new --env Prod node1 node2")
-        new = pathlib.Path(cluster.place, "new")
-        for name in ("authority.pem", "revoked.pem"):
-            write_file(cluster.files / name, (new / name).read_text("ascii"), "a")
-        cluster.reload(0, 1)
-        for step in ("node*", "*.pem"):
+        for step in recipe("skald cert --authority").splitlines():
             check(not losses(cluster.nodes[0], "node2"), "the connection stays so far")
-            for file in new.glob(step):
-                shutil.copy(file, cluster.files)
+            skald(cluster.place, step.partition("#")[0])
             cluster.reload(0, 1)
         node = cluster.nodes[0]
         node.wait_for_log("lost node2 .*: its certificate is refused now")
