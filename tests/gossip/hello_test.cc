@@ -111,5 +111,28 @@ BOOST_AUTO_TEST_CASE(an_outdated_directory_is_refused_by_both_sides) {
   BOOST_TEST((judge_hello(witness, copy).kind == Verdict::Kind::refuse));
 }
 
+BOOST_AUTO_TEST_CASE(only_a_node_that_is_otherwise_accepted_is_a_witness) {
+  const Hello node = started(1, 5);
+  Hello witness = hello(1);
+  witness.counters = {3, 3, {{node.node, {7, 9}}}};
+  BOOST_TEST(judge_hello(node, witness).outdates_us);
+  for (const Acquaintance& known :
+       {Acquaintance{.forgery = "forged"}, {.is_removed = true}, {.has_twin = true}}) {
+    BOOST_TEST(!judge_hello(node, witness, known).outdates_us);
+  }
+  for (const Case& one : kCases) {
+    Hello ours = node, theirs = witness;
+    one.change(ours, theirs);
+    if (one.expected != Verdict::Kind::accept) BOOST_TEST(!judge_hello(ours, theirs).outdates_us);
+  }
+  Hello original = node;
+  original.counters.seen[witness.node] = {4, 9};
+  for (const Verdict& verdict : {judge_hello(original, witness), judge_hello(witness, original)}) {
+    BOOST_TEST((verdict.kind == Verdict::Kind::refuse && !verdict.outdates_us));
+    BOOST_TEST(verdict.clones.find("10.0.0.1") != std::string::npos);
+    BOOST_TEST(verdict.clones.find("10.0.0.2") != std::string::npos);
+  }
+}
+
 }  // namespace
 }  // namespace skald::gossip::hello_test

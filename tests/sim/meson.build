@@ -13,6 +13,7 @@ sim_mqtt_sources = files('nodes/mqtt_client.cc', 'nodes/mqtt_links.cc', 'nodes/m
   'nodes/node_admin.cc', 'nodes/node_rules.cc')
 # A unit of their own, so that a change of one world compiles quickly.
 sim_world_sources = files('nodes/problems_world.cc', 'nodes/mixed_world.cc',
+  'nodes/clones.cc', 'nodes/rollback_world.cc',
   'nodes/operator_requests.cc', 'nodes/clocks_world.cc', 'nodes/lifetimes.cc')
 case_sources = files('cases/broker_cases.cc', 'cases/cluster_cases.cc',
   'cases/install_cases.cc', 'cases/host_cases.cc', 'cases/delivery_channel_cases.cc',
@@ -20,7 +21,7 @@ case_sources = files('cases/broker_cases.cc', 'cases/cluster_cases.cc',
   'cases/damage_cases.cc', 'cases/discard_cases.cc', 'cases/disk_cases.cc',
   'cases/lease_cases.cc', 'cases/members_cases.cc', 'cases/scripted_stores.cc',
   'cases/queue_cases.cc', 'cases/operator_cases.cc', 'cases/split_cases.cc',
-  'cases/capacity_cases.cc', 'cases/steering_cases.cc',
+  'cases/capacity_cases.cc', 'cases/steering_cases.cc', 'cases/clone_cases.cc',
   'cases/lease_loss_cases.cc', 'cases/weather_cases.cc', 'cases/presence_cases.cc',
   'cases/room_cases.cc', 'cases/retry_cases.cc', 'cases/stream_cases.cc', 'cases/receipt_cases.cc',
   'cases/budget_cases.cc', 'cases/level_cases.cc', 'cases/expiry_cases.cc',
@@ -66,6 +67,7 @@ sim_runs = {
   'splits': ['--world splits --nodes 3', 1, 30],
   'kills': ['--world kills --nodes 3', 1, 20],
   'members': ['--world members', 1, 30],
+  'rollbacks': ['--world members', 13000001, 16],
   'rot': ['--world members', 16000001, 20],
   'scaling': ['--world members', 17000001, 4],
   'gathered leaders': ['--world members', 18000001, 20],

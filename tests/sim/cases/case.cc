@@ -7,6 +7,7 @@
 #include "tests/sim/nodes/mqtt_world.h"
 #include "tests/sim/nodes/problems_world.h"
 #include "tests/sim/nodes/receipts_world.h"
+#include "tests/sim/nodes/rollback_world.h"
 #include "tests/sim/nodes/streams_world.h"
 #include "tests/sim/nodes/workers_world.h"
 #include "tests/sim/raft_group/group_world.h"
@@ -45,6 +46,10 @@ MqttOptions mqtt_options(const Case& one) {
   return options;
 }
 
+bool has_rollbacks(const Case& one) {
+  return one.world == World::kMembers && is_seed_of_rollbacks(one.seed);
+}
+
 }  // namespace
 
 const char* name_of(World world) {
@@ -72,6 +77,7 @@ Outcome run_case(const Case& one, bool loud) {
   if (one.world == World::kProblems) return run_problems({one.seed, one.nodes, one.less}, loud);
   if (one.world == World::kMixed) return run_mixed({one.seed, one.nodes, one.less}, loud);
   if (one.world == World::kClocks) return run_clocks({one.seed, one.nodes, one.less}, loud);
+  if (has_rollbacks(one)) return run_rollbacks(one.seed, loud);
   if (is_mqtt(one.world)) return run_mqtt(mqtt_options(one), loud);
   if (one.world == World::kGroup) return GroupWorld(group_options(one), loud).run();
   if (Violation lease = run_leases(one.seed); !lease.none()) return {lease, {}, 0};
@@ -85,6 +91,7 @@ std::string describe(const Case& one) {
   if (one.world == World::kProblems) return "lasting faults, and the list of problems";
   if (one.world == World::kMixed) return "a mix of features";
   if (one.world == World::kClocks) return "outages and wrong clocks";
+  if (has_rollbacks(one)) return "rollbacks and clones";
   if (is_mqtt(one.world)) return describe(mqtt_options(one));
   return one.world == World::kGroup ? describe(group_options(one)) : describe(store_options(one));
 }

@@ -46,6 +46,17 @@ void MqttLinks::stop(Machine machine) {
   for (const auto& [peer, other] : running_) network_.reset(machine, peer);
 }
 
+bool MqttLinks::greet(Machine machine, MqttLinks& others) {
+  if (!running_.contains(machine)) return false;
+  End& one = *running_.at(machine);
+  bool is_accepted = false;
+  for (const auto& [peer, other] : others.running_) {
+    const End::Answer of_other = other->meet(one.hello());
+    is_accepted |= one.meet(other->hello()) == of_other && of_other == End::Answer::kAccepted;
+  }
+  return is_accepted;
+}
+
 void MqttLinks::dial_later(Machine a, Machine b) {
   scheduler_.after(random_.between(5, 300) * kMillisecond, [this, a, b] { dial(a, b); });
 }

@@ -48,6 +48,9 @@ class MqttLinks {
   void start(Machine machine, End& end);
   /// Call this when the machine's process has ended. Its peers usually notice at once.
   void stop(Machine machine);
+  /// If `machine` runs, it exchanges hellos with all that run in another network. Returns true if
+  /// one of them and it have accepted each other. No connection follows.
+  bool greet(Machine machine, MqttLinks& others);
   /// `machine` closes its connection to `peer`.
   void part(Machine machine, Machine peer) { network_.reset(machine, peer); }
 

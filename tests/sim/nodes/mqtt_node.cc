@@ -51,6 +51,14 @@ MqttNode& MqttCluster::add(const std::function<void(config::Options&)>& edit) {
       std::make_unique<MqttNode>(id, own, *this, scheduler_, trace_, random_.fork()));
 }
 
+std::unique_ptr<MqttCluster> MqttCluster::blank_twin() {
+  auto twin =
+      std::make_unique<MqttCluster>(options_, NetworkOptions{}, scheduler_, trace_, random_.fork());
+  while (twin->nodes.size() < nodes.size()) twin->add();
+  twin->first_process = random_.next();
+  return twin;
+}
+
 bool MqttCluster::run_until(const std::function<bool()>& is_done, Micros most) {
   for (const Micros end = scheduler_.now() + most; !is_done();) {
     if (!threads.empty() && !std::exchange(is_in_thread_, true)) {

@@ -143,6 +143,8 @@ struct MqttCluster {
 
   /// Adds a node with an empty disk and a new address, not yet started. `edit` changes its file.
   MqttNode& add(const std::function<void(config::Options&)>& edit = nullptr);
+  /// Another cluster with the same ids, empty disks, and its own network.
+  std::unique_ptr<MqttCluster> blank_twin();
   /// The nodes that are not retired.
   std::vector<MqttNode*> in_use() const;
   std::uint32_t voter_count() const { return options_.config.inbox_store.voter_count; }
@@ -155,6 +157,7 @@ struct MqttCluster {
   std::deque<std::function<void()>> threads;
   std::vector<std::unique_ptr<MqttNode>> nodes;  // node n is at index n - 1
   std::vector<std::string> seeds;  // seed addresses, which are the same for every node
+  std::uint64_t first_process = 0;  // tells the processes of twin clusters apart
 
  private:
   const MqttNodeOptions options_;

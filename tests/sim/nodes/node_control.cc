@@ -243,7 +243,7 @@ gossip::Hello MqttNode::Control::hello() const {
   hello.cluster = directory_.cluster.value;
   hello.node = node_.id_;
   hello.name = node_.address;
-  hello.process = node_.process_;
+  hello.process = node_.cluster_.first_process + node_.process_;
   hello.counters = counters_;
   const node::ClockReading own = node_.clock_.own(node_.machine_ms());
   hello.has_time = node_.clock_.is_settled();
