@@ -1,5 +1,5 @@
 // The safety checks of gossip that a test build can switch off (config/base/guard.h). The numbers
-// 461 to 479 and 911 to 919 and 931 to 939 are reserved for them. The simulation `members` tests them.
+// 461 to 479, 911 to 919 and 931 to 939 are reserved for them.
 #pragma once
 
 #include "config/base/guard.h"
@@ -20,7 +20,8 @@ namespace skald::gossip {
   X(918, OddWallNotShown, "a node with the odd wall clock shows the others' time", "P17")       \
   X(931, MutualIsNoWitness, "two nodes that outdate each other both go on", "P17")              \
   X(932, RefusedIsNoWitness, "a node that is refused for another reason stops none", "P17")     \
-  X(933, TwinIsNoWitness, "the clone of a connected node stops none", "P17")
+  X(933, TwinIsNoWitness, "the clone of a connected node stops none", "P17")                    \
+  X(934, OutdatedCloneEnds, "an outdated clone never takes its original's place", "P17")
 
 SKALD_MAKE_GUARDS(SKALD_GOSSIP_GUARDS)
 

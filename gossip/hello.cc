@@ -66,6 +66,8 @@ Verdict judge_hello(const Hello& ours, const Hello& theirs, const Acquaintance& 
   Verdict verdict = judge_node(ours, theirs, known);
   const bool outdates_us = is_outdated(ours, theirs);
   if (verdict.kind != Verdict::Kind::accept) {
+    verdict.must_end = ours.node == theirs.node && ours.counters.standing == Standing::outdated &&
+                       theirs.counters.at_start != 0 && SKALD_GUARD(Guard::kOutdatedCloneEnds);
     verdict.outdates_us = outdates_us && !SKALD_GUARD(Guard::kRefusedIsNoWitness);
     return verdict;
   }

@@ -60,9 +60,12 @@ struct Verdict {
   /// The other node is a witness that our data directory is outdated. It is none if it is refused
   /// for another reason, or if we have seen it with a newer directory, too (P17).
   bool outdates_us = false;
-  /// If not empty, the two nodes come from copies of one cluster that have run apart. It names both.
+  /// If not empty, the nodes come from copies of one cluster that have run apart. It names both.
   std::string clones{};
   bool is_early = false;  ///< the other node waits, because its clock precedes our certificate
+  /// This node is outdated, and the other one is its original. It must end: as soon as the original
+  /// restarts, it would pass for that node, and be rebuilt in its place.
+  bool must_end = false;
 };
 
 /// What a node knows of the other one, besides its hello.

@@ -53,6 +53,7 @@ class ClusterActor final : public Pinned, private cluster::Environment {
   bool is_early() const override {
     return node_.network->early_nodes().contains(cluster_.self().name);
   }
+  bool has_met_original() const override { return node_.counters.has_met_original; }
   bool is_own(const std::string& endpoint) const override {
     return node_.network->is_own(endpoint);
   }

@@ -3,6 +3,7 @@
 // (cluster/membership.h).
 #pragma once
 
+#include <atomic>
 #include <mutex>
 #include <string>
 #include <utility>
@@ -45,6 +46,7 @@ class SharedCounters {
     const std::lock_guard lock(mutex_);
     return std::exchange(clones_, {});
   }
+  std::atomic<bool> has_met_original = false;  ///< see gossip::Verdict::must_end
 
  private:
   mutable std::mutex mutex_;

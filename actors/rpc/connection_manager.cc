@@ -183,6 +183,7 @@ Peer* ConnectionManager::meet(const gossip::Hello& theirs, const Connection& con
   if (verdict.outdates_us)
     counters_.set_outdated(describe(theirs) + " has seen this node with a newer one");
   if (!verdict.clones.empty()) counters_.set_clones(verdict.clones);
+  if (verdict.must_end) counters_.has_met_original = true;
   if (verdict.kind == gossip::Verdict::Kind::itself) {
     result.outcome = Outcome::itself;
     return nullptr;

@@ -45,6 +45,11 @@ Cluster::Cluster(Start start, const config::Options& options, const Environment&
 
 void Cluster::tick() {
   if (status_.gives_up) return;
+  if (environment_.has_met_original()) {
+    status_.gives_up = true;
+    return wait_for(options_.node.data_dir +
+                    " is an outdated clone of a node that is running; empty that directory");
+  }
   clocks_.tick();
   if (const std::uint32_t level = environment_.level(); level > self_.level) {
     self_.level = level;

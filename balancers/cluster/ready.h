@@ -53,6 +53,8 @@ class Environment {
   virtual std::string take_clones() const { return {}; }
   /// True if the wall clock precedes this node's certificate.
   virtual bool is_early() const { return false; }
+  /// True since a gossip::Verdict::must_end.
+  virtual bool has_met_original() const { return false; }
   /// True if dialling this endpoint has reached this node itself.
   virtual bool is_own(const std::string& /*endpoint*/) const { return false; }
   /// True if a peer has refused this node because an operator has removed this node.

@@ -37,7 +37,7 @@ SKALD_MQTT_CASE(nodes_that_outdate_each_other_both_go_on, 931) {
   site.by.kill(site[3]);
   site.pass(5 * kSecond);
   if (Violation found = site.stray(); !found.none()) return found;
-  if (site.clones.of(site[3]).directory().is_outdated) return {"P17", "the clone is marked"};
+  if (site.clones.of(site[3]).directory().is_outdated()) return {"P17", "the clone is marked"};
   site.by.start(site[3]);
   return site.in_balance();
 }
@@ -57,6 +57,21 @@ SKALD_MQTT_CASE(the_clone_of_a_removed_node_is_no_witness, 932) {
 
 /// Guard 933.
 SKALD_MQTT_CASE(the_clone_of_a_connected_node_is_no_witness, 933) { return Rehearsal().stray(); }
+
+/// Guard 934: the originals have restarted, so only the clone is outdated. Then its original stops.
+SKALD_MQTT_CASE(an_outdated_clone_does_not_wait_for_the_place_of_its_original, 934) {
+  Rehearsal site;
+  site.pass(3 * timing::kCountDirectoryUs);
+  for (MqttNode* node : site.by.members()) {
+    site.by.stop(*node);
+    site.by.start(*node);
+    site.by.await_balance();
+  }
+  if (Violation found = site.stray(); !found.none()) return found;
+  site.by.stop(site[3]);
+  site.pass(3 * timing::kCallRefusedUs);
+  return site.clones.is_accepted() ? Violation{"P17", "a clone is accepted"} : site.by.violation();
+}
 
 }  // namespace
 }  // namespace skald::sim

@@ -238,7 +238,7 @@ Status MqttNode::raise_level(std::uint32_t level) {
 }
 
 void MqttNode::end_as_too_old(std::string why) {
-  SKALD_ASSERT(why.find("later release") != std::string::npos);  // no other refusal is expected
+  SKALD_ASSERT(why.find("later release") != why.npos || why.find("clone") != why.npos);
   refusal = std::move(why);
   after(0, [this] { crash(); });
 }

@@ -347,7 +347,7 @@ class MqttNode final : private broker::Shared {
   /// The highest format level that the node's release supports. Change it only while the node is
   /// down.
   std::uint32_t supported_level = kLevelNow;
-  /// The error if the last process exited because its release is too old; otherwise empty.
+  /// The error if the last process exited because its release is too old, or it is a clone.
   std::string refusal;
   bool trusts_clock = false;  ///< `--trust-clock`, for the next start only
 

@@ -262,6 +262,7 @@ MqttLinks::End::Answer MqttNode::Control::meet(const gossip::Hello& theirs) {
   if (verdict.outdates_us)
     node_.health_.note(Finding{Standing::outdated, theirs.name + " has seen a newer one"});
   if (!verdict.clones.empty()) clones_ = verdict.clones;
+  has_met_original_ |= verdict.must_end;
   if (is_removed) return Answer::kRemoved;
   if (verdict.kind != gossip::Verdict::Kind::accept) return Answer::kRefused;
   met_[theirs.node] = theirs.process;

@@ -69,6 +69,7 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
   std::uint64_t clients() const override { return node_.sockets_.size(); }
   std::string refusal() const override { return {}; }
   std::string take_clones() const override { return std::exchange(clones_, {}); }
+  bool has_met_original() const override { return has_met_original_; }
   bool is_refused_as_removed() const override { return is_refused_as_removed_; }
   cluster::Settings settings() const override {
     return node_.records_->all(records::Kind::setting);
@@ -110,6 +111,7 @@ class MqttNode::Control final : public MqttLinks::End, private cluster::Environm
   std::set<NodeId> gone_;
   tenant::UsageExchange usage_exchange_;
   bool is_refused_as_removed_ = false;
+  bool has_met_original_ = false;
   bool sheds_clients_ = false;
   Letter after_leaving_;  // callback to pass to stop() once Lifecycle::has_left() is true
   Letter on_stopped_;

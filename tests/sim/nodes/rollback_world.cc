@@ -172,18 +172,19 @@ class RollbackWorld {
     say("the clone of " + title(twin) + " gets the original seeds");
     clones_->stray(twin);
     if (has_passed) {
-      by_.pass(random_.below(10 * kSecond));
+      // An outdated clone has to meet its original first.
+      by_.pass(random_.between(6, 15) * kSecond);
       by_.crash(by_.any_member());
     }
     by_.pass(30 * kSecond);
     for (const MqttNode* node : originals) check_original(*node);
-    if (clones_->of(twin).serves()) by_.fail({"P17", "a single clone serves"});
+    if (clones_->is_accepted()) by_.fail({"P17", "a clone passes for its original"});
     check_healed();
     check_agreement();
   }
 
   void check_original(const MqttNode& node) {
-    if (node.is_retired || !node.is_up() || node.directory().is_outdated)
+    if (node.is_retired || !node.is_up() || node.directory().is_outdated())
       by_.fail({"P17", title(node) + " has its newest disk, but takes it for outdated"});
   }
 

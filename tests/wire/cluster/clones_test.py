@@ -5,7 +5,7 @@ import shutil
 import sys
 
 from tests.wire.harness import OWN, main, memory, slow
-from tools.testbed import READY, Cluster, Node, check, run, until
+from tools.testbed import READY, Cluster, Node, check, equal, run, until
 from tools.testbed.ports import free_ports
 
 
@@ -37,13 +37,19 @@ def rehearse(cluster):
     return cluster.data(2) + "-clone"
 
 
-def stray(cluster, data):
-    """Starts the clone at another port, and ends it when it has met the first two originals."""
+def start_clone(cluster, data):
+    """Returns the node, and its cluster port."""
     port, = free_ports(1)
     config = dataclasses.replace(cluster.configs[2], peer_port=port, admin_port=None)
     with open(data + ".toml", "w", encoding="utf-8") as file:
         file.write(config.text().replace(config.data, data))
-    with Node(arguments=("--config", data + ".toml"), wait=False):
+    return Node(arguments=("--config", data + ".toml"), wait=False), port
+
+
+def stray(cluster, data):
+    """Runs the clone until it has met the first two originals."""
+    clone, port = start_clone(cluster, data)
+    with clone:
         for index, node in enumerate(cluster.nodes[:2]):
             until(lambda: node.logged(f":{port}.*have run apart") or not node.alive(), "they meet")
             check(node.alive(), f"node{index + 1} has ended: {node.log[-1]}")
@@ -83,6 +89,22 @@ def test_a_clone_stops_no_node_to_which_its_original_is_connected():
         clone = rehearse(cluster)
         cluster.wait_until_ready()
         stray(cluster, clone)
+        cluster.wait_until_ready()
+
+
+@slow
+@OWN
+@memory(400)
+def test_an_outdated_clone_ends_when_it_meets_its_original():
+    with Cluster(ready=True) as cluster:
+        cluster.kill(2)
+        clone = cluster.data(2) + "-clone"
+        shutil.copytree(cluster.data(2), clone, ignore=shutil.ignore_patterns("ctl"))
+        cluster.start(2)
+        until(lambda: counters(cluster.data(2))[0] > counters(clone)[0], "it has counted", READY)
+        node, _ = start_clone(cluster, clone)
+        equal(node.ended(READY), 1, "exit code")
+        check(node.logged("is an outdated clone of a node that is running"), "".join(node.log))
         cluster.wait_until_ready()
 
 
