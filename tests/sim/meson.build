@@ -10,10 +10,10 @@ sim_mqtt_sources = files('nodes/mqtt_client.cc', 'nodes/mqtt_links.cc', 'nodes/m
   'nodes/store_shell.cc', 'nodes/changes.cc', 'nodes/node_control.cc', 'nodes/operator.cc',
   'nodes/queue_checks.cc', 'nodes/greedy_tenant.cc', 'nodes/workers_world.cc',
   'nodes/streams_world.cc', 'nodes/receipts_world.cc', 'nodes/node_monitor.cc',
-  'nodes/node_admin.cc', 'nodes/node_rules.cc')
+  'nodes/node_admin.cc', 'nodes/node_rules.cc', 'nodes/clones.cc')
 # A unit of their own, so that a change of one world compiles quickly.
 sim_world_sources = files('nodes/problems_world.cc', 'nodes/mixed_world.cc',
-  'nodes/clones.cc', 'nodes/rollback_world.cc',
+  'nodes/rollback_world.cc',
   'nodes/operator_requests.cc', 'nodes/clocks_world.cc', 'nodes/lifetimes.cc')
 case_sources = files('cases/broker_cases.cc', 'cases/cluster_cases.cc',
   'cases/install_cases.cc', 'cases/host_cases.cc', 'cases/delivery_channel_cases.cc',

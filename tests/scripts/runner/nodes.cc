@@ -55,7 +55,7 @@ void change_clock(const std::string& command, MqttNode& node, const std::string&
 bool Nodes::knows(std::string_view command) {
   constexpr std::string_view kAll[] = {"start", "add",      "stop",    "kill",  "freeze",
                                        "cut",   "heal",     "clock",   "drift", "uptime",
-                                       "disk",  "snapshot", "rollback"};
+                                       "disk",  "snapshot", "rollback", "clone"};
   return std::ranges::count(kAll, command) > 0;
 }
 
@@ -78,6 +78,7 @@ Lines Nodes::run(const std::string& command, Words& words, bool waits) {
   }
   if (command == "snapshot") snapshot(words);
   if (command == "rollback") roll_back(words);
+  if (command == "clone") clone(words);
   if (command == "cut") cut(words);
   if (command == "heal") cluster().links.calm();
   if (command == "clock" || command == "uptime" || command == "drift") {
@@ -169,6 +170,23 @@ void Nodes::roll_back(Words& words) {
     if (found == snapshots_.end()) throw ScriptError(one->address + " has no snapshot " + name);
     std::swap(one->is_retired, found->second.of->is_retired);
     found->second.put_back();
+  }
+}
+
+void Nodes::clone(Words& words) {
+  const std::string what = words.next("start, stop or stray");
+  if (clones_.has_value() == (what == "start"))
+    throw ScriptError("`clone start` comes first, and only once");
+  if (what == "start") {
+    clones_.emplace(cluster(), scheduler_);
+  } else if (what == "stop") {
+    clones_->stop();
+  } else if (what == "stray") {
+    const MqttNode& original = named(words.next("the node"));
+    if (clones_->of(original).is_up()) throw ScriptError("that clone is up");
+    clones_->stray(original);
+  } else {
+    throw ScriptError("`clone` takes start, stop or stray");
   }
 }
 

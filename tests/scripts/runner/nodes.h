@@ -11,6 +11,7 @@
 #include <string>
 
 #include "tests/scripts/runner/words.h"
+#include "tests/sim/nodes/clones.h"
 #include "tests/sim/nodes/mqtt_node.h"
 
 namespace skald::script {
@@ -37,6 +38,7 @@ class Nodes {
   void stop(const std::vector<sim::MqttNode*>& nodes, bool waits);
   void snapshot(Words& words);
   void roll_back(Words& words);
+  void clone(Words& words);
   void cut(Words& words);
   sim::MqttCluster& cluster();
   /// The named nodes, or else all that are up, all that are down, or all.
@@ -53,6 +55,7 @@ class Nodes {
   tenant::Amount capacity_;
   std::uint64_t reads_ = 0;  // of files
   std::optional<sim::MqttCluster> cluster_;
+  std::optional<sim::Clones> clones_;
   std::map<std::pair<std::string, std::string>, Snapshot> snapshots_;  // by name and node
 };
 

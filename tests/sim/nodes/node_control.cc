@@ -243,6 +243,7 @@ gossip::Hello MqttNode::Control::hello() const {
   hello.cluster = directory_.cluster.value;
   hello.node = node_.id_;
   hello.name = node_.address;
+  hello.address = {(node_.cluster_.first_process == 0 ? "" : "clone-") + node_.address, 7880};
   hello.process = node_.cluster_.first_process + node_.process_;
   hello.counters = counters_;
   const node::ClockReading own = node_.clock_.own(node_.machine_ms());

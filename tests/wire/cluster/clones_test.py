@@ -12,7 +12,7 @@ from tools.testbed.ports import free_ports
 def counters(data):
     """The node's own counter, and those that it has seen."""
     with open(os.path.join(data, "COUNTERS"), encoding="ascii") as file:
-        own, *seen = [line.split() for line in file]
+        own, *seen = [line.split() for line in file if not line.startswith("crc32c")]
     return int(own[2], 16), [int(words[1], 16) for words in seen]
 
 
