@@ -15,10 +15,13 @@ std::int64_t ahead(std::uint64_t one, std::uint64_t other) {
 
 /// The time that `clock` claims, or the stamp if the gap between the two counts as nothing.
 std::uint64_t claimed_ms(const ClockReading& clock, std::uint64_t stamp_ms) {
-  // A stamp of 1970 has a date if the wall clock was set later in that run.
-  const WallTime then{std::max<std::int64_t>(clock.stored_ahead_ms, 0)};
-  const bool is_undated = stamp_ms != 0 && then.of(stamp_ms) < kClockIsSetMs;
-  if (is_undated && SKALD_GUARD(Guard::kNoGapFromUnset)) return stamp_ms;
+  // The stored difference tells what the wall clock showed at the end of the last run. If that was
+  // absurd, the gap may hold an earlier outage, which did not count and must not count now.
+  const bool was_unset = WallTime{clock.stored_ahead_ms}.of(stamp_ms) < kClockIsSetMs;
+  const bool was_behind = clock.stored_ahead_ms < -std::int64_t{timing::kBelievedGapMs};
+  if (stamp_ms != 0 && ((was_unset && SKALD_GUARD(Guard::kNoGapFromUnset)) ||
+                        (was_behind && SKALD_GUARD(Guard::kNoGapFromBehind))))
+    return stamp_ms;
   return std::max(stamp_ms, clock.node_ms());
 }
 
@@ -57,8 +60,7 @@ std::uint64_t time_at_start(std::uint64_t stamp_ms, std::vector<ClockReading> an
 store::StoredClock clock_to_store(const ClockReading& own, std::uint64_t node_ms) {
   const bool is_disbelieved =
       !own.is_trusted && own.node_ms() > node_ms + timing::kBelievedGapMs - timing::kDayMs;
-  return {own.wall_ms < kClockIsSetMs ? own.stored_ahead_ms : ahead(own.wall_ms, node_ms),
-          is_disbelieved ? node_ms + timing::kDayMs : 0};
+  return {ahead(own.wall_ms, node_ms), is_disbelieved ? node_ms + timing::kDayMs : 0};
 }
 
 void StartClock::hear(const gossip::Hello& theirs, std::uint64_t monotonic_us) {
@@ -152,9 +154,7 @@ void StartClock::read(std::uint64_t wall_ms, std::uint64_t node_ms) {
 /// Returns true if the file is up to date.
 bool StartClock::keep(const Write& write) {
   store::StoredClock next{stored_.ahead_ms, doubt_until_ms_};
-  const bool may_change = !is_unset_ || !SKALD_GUARD(Guard::kUnsetIsNotStored);
-  if (may_change && std::abs(wall_.ahead_ms - next.ahead_ms) > kStepMs)
-    next.ahead_ms = wall_.ahead_ms;
+  if (std::abs(wall_.ahead_ms - next.ahead_ms) > kStepMs) next.ahead_ms = wall_.ahead_ms;
   if (next == stored_ || (has_uncounted_gap_ && !SKALD_GUARD(Guard::kRestOfGapStored))) return true;
   const Status written = write(next);
   if (written) stored_ = next;

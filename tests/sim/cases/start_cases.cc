@@ -100,14 +100,12 @@ SKALD_MQTT_CASE(the_years_since_1970_are_no_gap, 904) {
   return world.keeps(3);
 }
 
-SKALD_MQTT_CASE(a_start_with_an_unset_clock_keeps_the_stored_difference, 905) {
+SKALD_MQTT_CASE(an_outage_that_a_clock_has_hidden_does_not_count_later, 905) {
   Outage world;
-  const Micros ahead_us = 20 * Outage::kDayUs;
-  const MachineClock& clock = world.first().machine_clock();
-  world.first().set_clock(clock.true_us() + ahead_us);
-  for (const bool is_unset : {true, false}) {
+  world.cut_power(10 * Outage::kDayUs);
+  for (const std::int64_t by_ms : {-Outage::kTenYearsMs / 10, Outage::kTenYearsMs / 10}) {
     world.cut_power();
-    world.first().set_clock(is_unset ? kSecond : clock.true_us() + ahead_us);
+    world.first().step_clock(by_ms);
     world.start();
   }
   return world.keeps(3);
