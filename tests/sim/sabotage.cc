@@ -3,7 +3,8 @@
 // time, and runs seeds until a checker reports a violation. For situations that seeds rarely reach,
 // it also runs the golden Raft scripts and the cases of cases.h. Exits with 1 if a missing guard
 // goes undetected.
-// Usage: sabotage [--seeds N] [--guard G | --first G] [--jobs J] [--table FILE]
+// Usage: sabotage [--seeds N] [--guard G | --first G] [--jobs J] [--table FILE] [--cases 0]
+// With --cases 0, the cases that were written for a guard are left out, to test a world.
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
@@ -118,7 +119,7 @@ Catch by_seeds(World world, std::uint32_t nodes, std::uint64_t first, std::uint6
   return {finding.one.seed, "seed " + std::to_string(finding.one.seed), finding.violation.checker};
 }
 
-Catch hunt(const GuardInfo& guard, std::uint64_t seeds, unsigned jobs) {
+Catch hunt(const GuardInfo& guard, std::uint64_t seeds, unsigned jobs, bool has_cases) {
   sabotaged_guard = guard.number;
   const bool of_clocks = guard.number >= kFirstOfClocks && guard.number <= kLastOfClocks;
   const std::uint32_t nodes = guard.number >= kFirstOfCluster && !of_clocks ? 3 : 1;
@@ -134,7 +135,7 @@ Catch hunt(const GuardInfo& guard, std::uint64_t seeds, unsigned jobs) {
                       : guard.number < kFirstOfMembers || of_presence ? World::kMqtt
                                                                       : World::kMembers;
   // Try the scripted case first. It takes a second, whereas 200 seeds take a minute.
-  Catch found = by_mqtt_case(guard.number);
+  Catch found = has_cases ? by_mqtt_case(guard.number) : Catch{};
   if (found.where.empty()) {
     found = by_seeds(world, nodes, base + 1, base + std::min(seeds, kSeedsFirst), jobs);
   }
@@ -176,6 +177,7 @@ struct Arguments {
   int only = 0;
   int first = 0;
   unsigned jobs = 1;
+  bool has_cases = true;
   std::string table;
 };
 
@@ -201,7 +203,7 @@ int run(const Arguments& arguments) {
     if (arguments.only != 0 && guard.number != arguments.only) continue;
     if (guard.number < arguments.first) continue;
     ++tried;
-    const Catch found = hunt(guard, arguments.seeds, arguments.jobs);
+    const Catch found = hunt(guard, arguments.seeds, arguments.jobs, arguments.has_cases);
     missed += found.where.empty() ? 1 : 0;
     table += row(guard, found);
     std::printf("%3d %-20s %s: %s\n", guard.number, guard.name,
@@ -223,6 +225,7 @@ int main(int argc, char** argv) {
     if (std::strcmp(argv[i], "--guard") == 0) arguments.only = static_cast<int>(number);
     if (std::strcmp(argv[i], "--first") == 0) arguments.first = static_cast<int>(number);
     if (std::strcmp(argv[i], "--jobs") == 0) arguments.jobs = static_cast<unsigned>(number);
+    if (std::strcmp(argv[i], "--cases") == 0) arguments.has_cases = number != 0;
     if (std::strcmp(argv[i], "--table") == 0) arguments.table = argv[i + 1];
   }
   return run(arguments);
