@@ -28,12 +28,14 @@ class Authority:
     def path(self, name):
         return os.path.join(self.place, name)
 
-    def run(self, *arguments):
-        subprocess.run([have("openssl"), *arguments], check=True, capture_output=True, timeout=60)
+    def run(self, *arguments, ahead=0):
+        clock = (have("faketime"), "-f", f"{ahead:+}") if ahead else ()
+        subprocess.run([*clock, have("openssl"), *arguments], check=True, capture_output=True,
+                       timeout=60)
 
     def sign(self, name, alternative="DNS:localhost,IP:127.0.0.1", days=365, file=None,
-             new_key=KEY):
-        """(certificate, key) of a subject with this common name."""
+             new_key=KEY, ahead=0):
+        """(certificate, key) of a subject with this common name, valid in `ahead` seconds."""
         self.serial += 1
         file = file or f"{name}-{self.serial}"
         certificate, key, request, extensions = (self.path(f"{file}.{ending}")
@@ -42,7 +44,7 @@ class Authority:
         write_file(extensions, f"subjectAltName={alternative}\nauthorityKeyIdentifier=keyid\n")
         self.run("x509", "-req", "-in", request, "-CA", self.file, "-CAkey",
                  self.path(f"{self.name}.key"), "-set_serial", str(self.serial), "-days", str(days),
-                 "-extfile", extensions, "-out", certificate)
+                 "-extfile", extensions, "-out", certificate, ahead=ahead)
         return certificate, key
 
     def revoke(self, *certificates, valid=(0, 30 * 86400)):

@@ -228,9 +228,13 @@ BOOST_AUTO_TEST_CASE(keys_from_an_address) {
   BOOST_TEST((check(two, "three") == ServiceResult::failed));
   BOOST_TEST(!cache.take_fetch(now));
   now += JwksCache::kPauseMs;
+  BOOST_TEST(!serve(0, ""));
+  BOOST_TEST(cache.failing_ms() == JwksCache::kPauseMs);
+  now += JwksCache::kPauseMs;
   const std::string secret = text(r_jwk_export_to_json_str(secret_key(kSecret).get(), 0));
   BOOST_TEST(serve(200, secret + R"(, {"kty": "unknown"}, )" + two.published()));
   BOOST_TEST(cache.size() == 1U);
+  BOOST_TEST(cache.failing_ms() == 0U);
   BOOST_TEST((check(one, "one") != ServiceResult::allow));
   BOOST_TEST((check(two, "two") == ServiceResult::allow));
   cache.set_url("https://other.example/keys");

@@ -312,6 +312,18 @@ def scene_of_certificates():
             witness.sees_none()
 
 
+def scene_of_a_missing_disk():
+    with folder() as place, Site(1, f"[backup]\ndirectory = '{place}'\n") as site:
+        site.node.wait_for_log("and verified")
+        site.kill(0)
+        os.rename(site.data(0), f"{place}/disk")
+        site.start(0)
+        witness = Witness(site.data(0))
+        witness.sees(data_missing=f"node1: .* lacks the data of {place}/node1-")
+        site.ctl("confirm")
+        witness.sees_none()
+
+
 def scene_of_a_restart():
     with folder() as place:
         data = f"{place}/data"

@@ -89,7 +89,7 @@ def test_a_list_revokes_an_intermediate_and_an_expired_list_closes_nobody():
         with node_with(place, tls_listener(root, "common_name") +
                        f'client_ca_file = "{root.file}"\nrevoked_file = "{lists}"') as node:
             below, beside = device(node, middle.sign("a"), middle), device(node, root.sign("b"))
-            write_lists(middle.file, valid=(-200, -100))
+            write_lists(middle.file, valid=(3600, 7200))
             node.hang_up()
             below.expect_end(NOT_AUTHORIZED)
             quiet(beside)

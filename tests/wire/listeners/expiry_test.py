@@ -3,6 +3,7 @@ import pathlib
 import re
 import time
 
+from tests.wire.admin.problem_scenes import Witness
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, folder, main, slow
 from tests.wire.listeners.transports import TLS, TlsClient, tls_listener
@@ -93,7 +94,7 @@ def test_authorities_chains_bridges_and_sinks():
 
         def files(name):
             certificate, key = middle.sign(name, file=name)
-            return (f'name = "{name}"\nca_file = "{Authority(place, name + "-ca", days=8).file}"\n'
+            return (f'name = "{name}"\nca_file = "{Authority(place, name + "-ca", days=10).file}"\n'
                     f'certificate_file = "{joined(certificate, certificate, middle.file)}"\n'
                     f'key_file = "{key}"\n')
 
@@ -105,10 +106,92 @@ def test_authorities_chains_bridges_and_sinks():
                   + f'[[sink]]\ntype = "http"\nfilter = "a"\nurl = "https://{far}"\n{files("sink")}'
                   + f'[auth]\nhttp_url = "https://{far}"\nhttp_ca_file = "{middle.file}"\n')
         with Cluster(1, preamble=config, ready=True) as cluster:
-            soon = {"clients": 9, "bridge": 9, "sink": 9, "middle": 9, "bridge-ca": 8, "sink-ca": 8}
+            soon = {"clients": 9, "bridge": 9, "sink": 9, "middle": 9, "bridge-ca": 10,
+                    "sink-ca": 10}
             equal(days_left(cluster), {"localhost-1": 365, **soon})
             until(lambda: sorted(soon) == sorted(re.findall(
                 r'([\w-]+)\.pem": .* expires in', ctl(cluster.data(0), "status"))), "the warnings")
+
+
+def admits(node, authority, device):
+    try:
+        return TlsClient(node.ports[TLS], authority, own=device).login("device") == 0
+    except (WireError, OSError):
+        return False
+
+
+@OWN
+def test_a_list_from_a_clock_that_is_ahead_revokes_at_once_and_locks_nobody_else_out():
+    with folder() as place:
+        authority = Authority(place)
+        kept, revoked = authority.sign("kept"), authority.sign("revoked")
+        config = for_devices(authority, authority.file, f'revoked_file = "{authority.revoke()}"\n')
+        for at_start in (False, True):
+            with Cluster(1, preamble=config, ready=True) as cluster:
+                if not at_start:
+                    authority.revoke(revoked[0], valid=(300, 30 * DAY))
+                    ctl(cluster.data(0), "reload")
+                equal([admits(cluster.nodes[0], authority, one) for one in (kept, revoked)],
+                      [True, False], "admitted")
+
+
+@slow
+@OWN
+def test_a_reload_refuses_what_it_cannot_use():
+    def refused(file, why, *contents):
+        good = pathlib.Path(file).read_bytes()
+        joined(file, *contents)
+        said = ctl(cluster.data(0), "reload", fails=True)
+        check(re.search(f"{file}.*{why}", said), said)
+        Witness(cluster.data(0)).sees(reload_failed=f".*{file}")
+        check(admits(cluster.nodes[0], authority, device), f"admitted in spite of {why}")
+        pathlib.Path(file).write_bytes(good)
+
+    with folder() as place, folder() as elsewhere:
+        authority, other, namesake = Authority(place), Authority(place, "other"), Authority(elsewhere)
+        device, served = authority.sign("device"), authority.path("served.pem")
+        trusted = joined(authority.path("trusted.pem"), authority.file)
+        lists = joined(authority.path("lists.pem"), authority.revoke())
+        joined(served, *authority.sign("localhost"))
+        config = (f'[[listener]]\nport = 0\n[[listener]]\nport = 0\nprotocol = "tls"\n'
+                  f'certificate_file = "{served}"\nclient_certificate = "required"\n'
+                  f'client_ca_file = "{trusted}"\nrevoked_file = "{lists}"\n')
+        with Cluster(1, preamble=config, ready=True) as cluster:
+            refused(served, "has expired", *authority.sign("localhost", days=1, ahead=-2 * DAY))
+            refused(served, "not valid yet", *authority.sign("localhost", ahead=DAY))
+            refused(served, "no private key", authority.sign("localhost")[0], device[1])
+            refused(lists, "has expired", authority.revoke(valid=(-200, -100)))
+            refused(lists, "CN=authority is missing", other.revoke())
+            refused(lists, "CN=authority is missing", namesake.revoke())
+            joined(trusted, authority.file, other.file)
+            refused(lists, "CN=other is missing", authority.revoke())
+            joined(trusted, authority.file)
+            ctl(cluster.data(0), "reload")
+
+            joined(served, *authority.sign("localhost", days=500, ahead=5))
+            cluster.nodes[0].hang_up()
+            until(lambda: days_left(cluster)["served"] == 500, "the node has tried again")
+            Witness(cluster.data(0)).sees_none("reload_failed")
+
+
+@slow
+@OWN
+def test_devices_tokens_and_keys():
+    with folder() as place:
+        authority = Authority(place)
+        config = (for_devices(authority, authority.file) +
+                  f'[auth]\ntoken_jwks_url = "http://127.0.0.1:{free_ports(1)[0]}/keys"\n'
+                  'allow_anonymous = true\n')
+        with Cluster(1, preamble=config, ready=True) as cluster:
+            witness = Witness(cluster.data(0))
+            check(admits(cluster.nodes[0], authority, authority.sign("device", days=3)), "admitted")
+            ctl(cluster.data(0), "token", "add", "deploy", "--role", "read", "--expires", "3d")
+            for one in ('certificates of devices: that of "device" expires in 2 days',
+                        "API token deploy: it expires in [23] days",
+                        "auth.token_jwks_url: the keys cannot be fetched"):
+                witness.sees(20, certificate_expires=one)
+            check(admits(cluster.nodes[0], authority, authority.sign("device")), "admitted")
+            witness.sees_none("certificate_expires certificates")
 
 
 if __name__ == "__main__":

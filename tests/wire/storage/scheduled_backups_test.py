@@ -7,7 +7,8 @@ import shutil
 
 from tests.wire.admin.api_site import Site
 from tests.wire.admin.problem_scenes import Witness, send
-from tests.wire.harness import OWN, folder, main, slow
+from tests.wire.clocks import DAY, WallClock
+from tests.wire.harness import OWN, folder, main, preloaded, slow
 from tests.wire.storage.small_disk import SmallDisk
 from tools.testbed import Node, check, ctl, equal, skald, until
 from tools.testbed.packets import prop, puback, publish
@@ -170,19 +171,93 @@ def test_the_command_fails_as_a_problem_and_inherits_nothing():
         equal([int(mask, 16) & 0x7fffffff for mask in masks], [0, 0])
 
 
+def backups_in(place):
+    return {name for name in files_in(place) if name.endswith(".backup")}
+
+
+def has_made(node, count):
+    until(lambda: "".join(node.log).count("and verified") >= count, f"{count} backups", 60)
+
+
+def each_second(place):
+    return schedule(place, f"interval_s = 1\nkeep = 1\ncommand = 'touch {place}/.sent'\n")
+
+
 @slow
 @OWN
-def test_a_node_that_has_lost_its_data_keeps_the_good_backups():
-    with folder() as place, Site(1, schedule(place, "interval_s = 1\nkeep = 1\n")) as site:
-        site.node.wait_for_log("and verified")
+def test_a_node_without_its_data_is_a_problem_and_displaces_no_backup():
+    def restart():
         site.kill(0)
-        good = {name for name in files_in(place) if name.endswith(".backup")}
+        site.start(0)
+        has_made(site.nodes[0], 2)
+
+    with folder() as place, Site(1, each_second(place)) as site:
+        witness, sent = Witness(site.data(0)), pathlib.Path(place, ".sent")
+        site.node.wait_for_log("the command has succeeded")
+        site.stop(0)
+        good = backups_in(place)
+        sent.unlink()
         shutil.rmtree(site.data(0))
         site.start(0)
-        site.wait()
-        until(lambda: "".join(site.nodes[0].log).count("and verified") >= 3, "three backups", 60)
-        check(good < set(files_in(place)), "the good ones stay")
-        until(lambda: len(files_in(place)) == len(good) + 1, "the new ones rotate")
+        for _ in range(2):
+            witness.sees(20, data_missing=f"node1: .*{max(good)}")
+            restart()
+        equal((backups_in(place), sent.exists()), (good, False), "the good ones, and the command")
+        check(backups_in(f"{place}/unconfirmed"), "the new data has backups, too")
+
+        site.ctl("confirm")
+        witness.sees_none("data_missing")
+        restart()
+        equal(witness.lines(), [], "problems after a restart")
+        until(sent.exists, "the command runs again")
+        until(lambda: len(backups_in(place) - good) == 1, "the new ones rotate")
+        check(good < backups_in(place), "the good ones stay")
+
+
+@slow
+@OWN
+def test_a_restore_or_the_returned_disk_ends_that_problem():
+    def start(*more):
+        return Node(arguments=("--config", config, "--data", data, "--port", "0", *more))
+
+    with folder() as place, folder() as disks:
+        data, config = f"{disks}/data", f"{disks}/node.toml"
+        pathlib.Path(config).write_text(each_second(place), "ascii")
+        with start() as node:
+            has_made(node, 1)
+        os.rename(data, f"{disks}/good")
+        for mend in ("disk", "restore"):
+            with start():
+                Witness(data).sees(20, data_missing="")
+            shutil.rmtree(data)
+            if mend == "disk":
+                os.rename(f"{disks}/good", data)
+            newest = os.path.join(place, max(backups_in(place)))
+            with start(*(("--restore", newest) if mend == "restore" else ())) as node:
+                has_made(node, 3)
+                equal(Witness(data).lines(), [], f"problems after the {mend}")
+            shutil.rmtree(data)
+
+
+@slow
+@OWN
+def test_a_clock_ten_years_ahead_displaces_no_backup_and_stops_none():
+    with folder() as place, folder() as other:
+        clock, sent = WallClock(other), pathlib.Path(place, ".sent")
+        with preloaded(clock.library, WALL_STEP=clock.file), Site(1, each_second(place)) as site:
+            site.node.wait_for_log("the command has succeeded")
+            site.stop(0)
+            good = backups_in(place)
+            sent.unlink()
+            clock.step(3650 * DAY)
+            site.start(0)
+            has_made(site.nodes[0], 2)
+            check(good < backups_in(place) and not sent.exists(), "nothing is deleted or sent")
+            site.stop(0)
+            ahead = backups_in(place) - good
+            clock.step(0)
+            site.start(0)
+            until(lambda: backups_in(place) - good - ahead, "a backup by the right clock")
 
 
 if __name__ == "__main__":
