@@ -133,7 +133,8 @@ std::optional<broker::ClientCertificate> ConnectionActor::certificate() const {
   if (shown == nullptr) return std::nullopt;
   return broker::ClientCertificate{net::text_of_name(X509_get_subject_name(shown)),
                                    net::text_of_name(X509_get_issuer_name(shown)),
-                                   net::expiry_of(shown), net::issue_time_of(shown)};
+                                   net::expiry_of(shown), net::issue_time_of(shown),
+                                   net::validity_of(shown, {}).begins_s};
 }
 
 const char* ConnectionActor::why_untrusted() {

@@ -30,8 +30,8 @@ enum class Kind : std::uint8_t {
   disk_fails,
   disk_full,
   disk_slow,
-  clone_refused,
   // the cluster
+  clone_refused,
   clock_in_doubt,
   link_broken,
   link_crowded,

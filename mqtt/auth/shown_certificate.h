@@ -17,6 +17,7 @@ struct ShownCertificate {
   std::string holder{};       ///< the user; with the subject, unless the certificate names it
   std::int64_t issued_s = 0;  ///< both since 1970
   std::int64_t ends_s = 0;
+  std::int64_t valid_s = 0;  ///< from its beginning to its end
 
   /// With those of the containers that hold it.
   std::size_t bytes() const {

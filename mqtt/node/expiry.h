@@ -19,12 +19,12 @@ inline constexpr std::int64_t kNoticeS = 30 * kDayS;
 /// A certificate of up to a week is short-lived by design. One below 90 days may be.
 inline constexpr std::int64_t kWeekS = 8 * kDayS, kQuarterS = 89 * kDayS;
 
-/// The notice for a certificate of this life. Programs renew a short-lived one after at most two
+/// The notice for a certificate that is valid so long. Programs renew a short-lived one after at most two
 /// thirds, so it gets the last quarter. Otherwise it would seldom be without a warning.
 /// `is_renewed`: it has replaced another one of less than kQuarterS.
-constexpr std::int64_t notice_s(std::int64_t life_s, bool is_renewed) {
-  const bool is_short = life_s <= (is_renewed ? kQuarterS : kWeekS);
-  return is_short ? std::max<std::int64_t>(life_s / 4, 0) : kNoticeS;
+constexpr std::int64_t notice_s(std::int64_t valid_s, bool is_renewed) {
+  const bool is_short = valid_s <= (is_renewed ? kQuarterS : kWeekS);
+  return is_short ? std::max<std::int64_t>(valid_s / 4, 0) : kNoticeS;
 }
 
 /// "expires in 3 days", or "has expired".
@@ -53,7 +53,7 @@ struct Expiry {
   /// trusted ahead of its time.
   bool is_early(std::int64_t now_s) const { return kind == Kind::certificate && now_s < begins_s; }
   bool fails(std::int64_t now_s) const { return at_s <= now_s || is_early(now_s); }
-  /// The start of the warnings. A revocation list gets the last third of its life.
+  /// The start of the warnings. A revocation list gets the last third of its validity.
   std::int64_t warns_s() const {
     if (kind != Kind::revocation_list) return at_s - notice_s(at_s - begins_s, is_renewed);
     return at_s - std::clamp<std::int64_t>((at_s - begins_s) / 3, 0, kNoticeS);

@@ -33,10 +33,12 @@ std::string detail_of(std::vector<const auth::ShownCertificate*>& all, std::int6
 }  // namespace
 
 void DeviceCertificates::Dates::fields(auto& f) {
-  auto issued = static_cast<std::uint64_t>(issued_s), ends = static_cast<std::uint64_t>(ends_s);
-  f(holder, issued, ends);
-  if (f.reads())
-    *this = {holder, static_cast<std::int64_t>(issued), static_cast<std::int64_t>(ends)};
+  f(holder);
+  for (std::int64_t* time : {&issued_s, &ends_s, &valid_s}) {
+    auto bits = static_cast<std::uint64_t>(*time);
+    f(bits);
+    if (f.reads()) *time = static_cast<std::int64_t>(bits);
+  }
 }
 
 void DeviceCertificates::add(auth::ShownCertificate shown, std::int64_t now_s) {
@@ -44,15 +46,15 @@ void DeviceCertificates::add(auth::ShownCertificate shown, std::int64_t now_s) {
   Known next{std::move(shown), holder, now_s};
   if (const Known* old = pool_.find(holder)) {
     if (next.dates() < old->dates()) return;
-    if (next.dates() > old->dates()) note_renewal(*old);
+    if (next.dates() > old->dates()) note_renewal(*old, next.shown.valid_s);
   }
   const std::string tenant = next.shown.tenant;
   const std::size_t bytes = next.shown.bytes();
   forgotten_ += pool_.put(holder, {tenant}, std::move(next), bytes).size();
 }
 
-void DeviceCertificates::note_renewal(const Known& old) {
-  if (old.shown.ends_s - old.shown.issued_s <= node::kQuarterS && renewing_.size() < kTenantsMax)
+void DeviceCertificates::note_renewal(const Known& old, std::int64_t valid_s) {
+  if (std::max(old.shown.valid_s, valid_s) <= node::kQuarterS && renewing_.size() < kTenantsMax)
     renewing_.insert(old.shown.tenant);
 }
 
@@ -60,12 +62,12 @@ void DeviceCertificates::note_renewal(const Known& old) {
 /// gets at least three days. A connected device may have renewed that of a week long ago, so it
 /// then counts only if the device still logs in with it near its end.
 std::int64_t DeviceCertificates::warns_s(const Known& one) const {
-  const std::int64_t ends_s = one.shown.ends_s, life_s = ends_s - one.shown.issued_s;
-  if (one.is_elsewhere || life_s < kFleetingS) return INT64_MAX;
-  const bool renews = life_s <= node::kQuarterS && renewing_.contains(one.shown.tenant);
-  const std::int64_t from_s = ends_s - node::notice_s(life_s, renews);
+  const std::int64_t ends_s = one.shown.ends_s, valid_s = one.shown.valid_s;
+  if (one.is_elsewhere || valid_s < kFleetingS) return INT64_MAX;
+  const bool renews = valid_s <= node::kQuarterS && renewing_.contains(one.shown.tenant);
+  const std::int64_t from_s = ends_s - node::notice_s(valid_s, renews);
   if (!renews) return std::min(from_s, ends_s - 3 * node::kDayS);
-  return life_s > node::kWeekS || one.login_s >= from_s ? from_s : INT64_MAX;
+  return valid_s > node::kWeekS || one.login_s >= from_s ? from_s : INT64_MAX;
 }
 
 std::string DeviceCertificates::look(const std::vector<std::string_view>& reports,
@@ -82,9 +84,9 @@ std::string DeviceCertificates::look(const std::vector<std::string_view>& report
     for (const Dates& one : heard.answers) {
       Known* known = pool_.find(one.holder);
       if (known == nullptr || known->dates() >= one) continue;
-      note_renewal(*known);
-      std::tie(known->shown.issued_s, known->shown.ends_s, known->is_elsewhere) =
-          std::tuple(one.issued_s, one.ends_s, true);
+      note_renewal(*known, one.valid_s);
+      std::tie(known->shown.issued_s, known->shown.ends_s, known->shown.valid_s,
+               known->is_elsewhere) = std::tuple(one.issued_s, one.ends_s, one.valid_s, true);
     }
   }
   if (pool_.entries().size() <= kAskedMax || std::abs(now_s - walked_s_) >= kWalkS)
@@ -116,7 +118,7 @@ void DeviceCertificates::walk(const records::Table* records, std::int64_t now_s)
     if (now_s >= warns_s(one)) by_tenant[one.shown.tenant].push_back(&one.shown);
   }
   if (near.size() > kAskedMax && !asked_.empty())
-    std::ranges::rotate(near, std::ranges::upper_bound(near, asked_.back()));
+    std::rotate(near.begin(), std::ranges::upper_bound(near, asked_.back()), near.end());
   near.resize(std::min(near.size(), kAskedMax));
   asked_ = std::move(near);
   due_.clear();

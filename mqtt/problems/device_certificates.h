@@ -52,6 +52,7 @@ class DeviceCertificates {
     std::uint64_t holder = 0;  // a digest
     std::int64_t issued_s = 0;
     std::int64_t ends_s = 0;
+    std::int64_t valid_s = 0;
 
     auto operator<=>(const Dates&) const = default;
     void fields(auto& f);
@@ -62,7 +63,7 @@ class DeviceCertificates {
     std::int64_t login_s = 0;
     bool is_elsewhere = false;  // it has shown this certificate only to another node
 
-    Dates dates() const { return {holder, shown.issued_s, shown.ends_s}; }
+    Dates dates() const { return {holder, shown.issued_s, shown.ends_s, shown.valid_s}; }
   };
   struct Report {
     std::vector<Dates> asked, answers;
@@ -70,7 +71,7 @@ class DeviceCertificates {
   };
 
   std::int64_t warns_s(const Known& one) const;
-  void note_renewal(const Known& old);
+  void note_renewal(const Known& old, std::int64_t valid_s);
   void walk(const records::Table* records, std::int64_t now_s);
 
   tenant::FairPool<std::uint64_t, Known> pool_{tenant::GivesWay::oldest, kBytesMax, 1024};

@@ -12,7 +12,7 @@ namespace skald::problem {
 
 struct Readings;
 
-/// A token or a device's certificate with a shorter life is meant to end, and gives no warning.
+/// A token or a device's certificate that is valid for less is meant to end, and gives no warning.
 inline constexpr std::int64_t kFleetingS = 2 * node::kDayS;
 /// Their warning lasts this long after their end. It is no error, because they may be out of use.
 inline constexpr std::int64_t kAfterEndS = 7 * node::kDayS;

@@ -73,7 +73,8 @@ void SessionHost::accept_session(Connection& connection, const inbox::SessionSta
     const bool names_user = who.signed_ms == shown->issued_ms;
     parts_.traffic.logged_in({who.tenant, session.client_id(), who.user,
                               names_user ? who.user : who.user + " " + shown->subject,
-                              static_cast<std::int64_t>(shown->issued_ms / 1000), shown->ends_s});
+                              static_cast<std::int64_t>(shown->issued_ms / 1000), shown->ends_s,
+                              shown->ends_s - shown->begins_s});
   }
   loop_.node.client_log.accepted(loop_.now_ms, connection, connection.identity()->user, clean);
   if (state == nullptr) return;

@@ -19,7 +19,8 @@ struct ClientCertificate {
   std::string subject;
   std::string issuer;
   std::int64_t ends_s = 0;      ///< since 1970
-  std::uint64_t issued_ms = 1;  ///< since 1970; never 0
+  std::uint64_t issued_ms = 1;  ///< since 1970; never 0; a renewal may keep it
+  std::int64_t begins_s = 0;
 };
 
 class ClientTransport {

@@ -78,7 +78,8 @@ BOOST_AUTO_TEST_CASE(known_keys_bridge_a_short_outage) {
 BOOST_AUTO_TEST_CASE(a_flood_of_devices_displaces_only_its_tenant) {
   DeviceCertificates devices;
   const auto log_in = [&](const char* tenant, const std::string& name) {
-    devices.add({tenant, name, name, name, kNow - 300 * kDayS, kNow + 3 * kDayS}, kNow);
+    devices.add({tenant, name, name, name, kNow - 300 * kDayS, kNow + 3 * kDayS, 303 * kDayS},
+                kNow);
   };
   log_in("quiet", "meter");
   for (int i = 0; i < 9000; ++i) log_in("loud", std::to_string(i) + std::string(900, 'x'));

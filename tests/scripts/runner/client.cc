@@ -48,9 +48,10 @@ Client::Client(std::string name, sim::MqttNode& node, std::uint16_t loop, Words&
   if (const auto ends = words.option("--ends-in")) {
     const auto ms = [](const std::string& text) { return Words::duration_in(text) / 1000; };
     const std::uint64_t ends_ms = node.machine_clock().wall_us() / 1000 + ms(*ends);
+    const std::uint64_t begins_ms = ends_ms - ms(words.option("--valid").value_or("365d"));
     dates_ = {"CN=" + certificate_.value_or(name_), "CN=authority",
-              static_cast<std::int64_t>(ends_ms / 1000),
-              ends_ms - ms(words.option("--life").value_or("365d"))};
+              static_cast<std::int64_t>(ends_ms / 1000), begins_ms,
+              static_cast<std::int64_t>(begins_ms / 1000)};
   }
   const bool sends_connect = !words.flag("--silent");
   loop = words.number<std::uint16_t>("--loop").value_or(loop);

@@ -148,7 +148,8 @@ def test_a_reload_refuses_what_it_cannot_use():
         pathlib.Path(file).write_bytes(good)
 
     with folder() as place, folder() as elsewhere:
-        authority, other, namesake = Authority(place), Authority(place, "other"), Authority(elsewhere)
+        authority, namesake = Authority(place), Authority(elsewhere)
+        other = Authority(place, "other")
         device, served = authority.sign("device"), authority.path("served.pem")
         trusted = joined(authority.path("trusted.pem"), authority.file)
         lists = joined(authority.path("lists.pem"), authority.revoke())
@@ -181,7 +182,7 @@ def test_devices_tokens_and_keys():
         authority = Authority(place)
         config = (for_devices(authority, authority.file) +
                   f'[auth]\ntoken_jwks_url = "http://127.0.0.1:{free_ports(1)[0]}/keys"\n'
-                  'allow_anonymous = true\n')
+                  '[mqtt]\nallow_anonymous = true\n')
         with Cluster(1, preamble=config, ready=True) as cluster:
             witness = Witness(cluster.data(0))
             check(admits(cluster.nodes[0], authority, authority.sign("device", days=3)), "admitted")

@@ -194,7 +194,7 @@ def test_a_node_without_its_data_is_a_problem_and_displaces_no_backup():
     with folder() as place, Site(1, each_second(place)) as site:
         witness, sent = Witness(site.data(0)), pathlib.Path(place, ".sent")
         site.node.wait_for_log("the command has succeeded")
-        site.stop(0)
+        site.stop()
         good = backups_in(place)
         sent.unlink()
         shutil.rmtree(site.data(0))
@@ -246,14 +246,14 @@ def test_a_clock_ten_years_ahead_displaces_no_backup_and_stops_none():
         clock, sent = WallClock(other), pathlib.Path(place, ".sent")
         with preloaded(clock.library, WALL_STEP=clock.file), Site(1, each_second(place)) as site:
             site.node.wait_for_log("the command has succeeded")
-            site.stop(0)
+            site.stop()
             good = backups_in(place)
             sent.unlink()
             clock.step(3650 * DAY)
             site.start(0)
             has_made(site.nodes[0], 2)
             check(good < backups_in(place) and not sent.exists(), "nothing is deleted or sent")
-            site.stop(0)
+            site.stop()
             ahead = backups_in(place) - good
             clock.step(0)
             site.start(0)
