@@ -10,7 +10,8 @@ from tools.testbed.packets import puback, publish
 
 
 def retain(node, payload):
-    node.client().exchange(publish("state", payload, 1, 1, retain=True), puback(1))
+    node.client(version=4).exchange(publish("state", payload, 1, 1, retain=True, version=4),
+                                    puback(1))
 
 
 def retained(node):
@@ -70,6 +71,13 @@ def expect_rebuild(cluster, proof):
     equal(retained(node), b"new", "the retained message")
 
 
+def expect_set_aside(cluster, payload):
+    backup, restored = cluster.data(2) + ".backup", cluster.data(2) + "-restored"
+    output("salvage", os.path.join(cluster.data(2), "outdated"), backup)
+    with Node(arguments=("--data", restored, "--restore", backup)) as node:
+        equal(retained(node), payload, "the data that was set aside")
+
+
 @slow
 @OWN
 @memory(400)
@@ -81,10 +89,7 @@ def test_one_node_sets_its_outdated_data_aside_and_rebuilds():
         aside = os.path.join(cluster.data(2), "outdated")
         check(aside in problem(cluster, 0, "data_set_aside"), "the problem names the folder")
         until(lambda: aside in ctl(cluster.data(0), "journal"), "the journal names it")
-        backup, restored = cluster.data(2) + ".backup", cluster.data(2) + "-restored"
-        output("salvage", aside, backup)
-        with Node(arguments=("--data", restored, "--restore", backup)) as node:
-            equal(retained(node), b"old", "the data that was set aside")
+        expect_set_aside(cluster, b"old")
         shutil.rmtree(aside)
         until(lambda: "data_set_aside" not in run("ctl", "--data", cluster.data(2), "problems")[1],
               "the problem ends", READY)
@@ -121,10 +126,10 @@ def test_counters_outlive_all_nodes_unless_an_operator_deletes_them():
         cluster.start_all()
 
 
-def start_the_newest_last(cluster):
-    """Resets all nodes as the guide says. Only the third has `newest`, and only the others
-    `later`."""
+def reset_all(cluster, without_counters):
+    """Only the third node has `newest`. The others start, and take `later`."""
     retain(cluster.nodes[2], b"old")
+    until(lambda: counter_of(cluster, 2, at=0) >= 2, "it has counted")
     kill_all(cluster)
     for index in (0, 1):
         snapshot(cluster, index)
@@ -133,13 +138,17 @@ def start_the_newest_last(cluster):
     cluster.stop()
     for index in (0, 1):
         roll_back(cluster, index)
-    for index in range(3):
+    for index in without_counters:
         os.remove(os.path.join(cluster.data(index), "COUNTERS"))
     for index in (0, 1):
         cluster.start(index)
     cluster.wait()
     for _ in range(20):
         retain(cluster.nodes[0], b"later")
+
+
+def start_the_newest_last(cluster):
+    reset_all(cluster, without_counters=(0, 1, 2))
     node = cluster.start(2)
     check("`skald ctl recover`" in problem(cluster, 2, "directory_ahead"), "the choices")
     check(node.port is None, "it serves")
@@ -177,6 +186,16 @@ def test_the_newest_copy_is_emptied_by_hand():
         cluster.start(2).wait_until_it_serves(READY)
         wait_for_inbox_voters(cluster, (0, 1, 2))
         equal([retained(one) for one in cluster.nodes], [b"later"] * 3, "the retained message")
+
+
+@slow
+@OWN
+@memory(400)
+def test_the_newest_copy_is_kept_though_it_is_judged_outdated():
+    with Cluster() as cluster:
+        reset_all(cluster, without_counters=(2,))
+        cluster.start(2).wait_until_it_serves(READY)
+        expect_set_aside(cluster, b"newest")
 
 
 if __name__ == "__main__":
