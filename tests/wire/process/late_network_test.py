@@ -2,6 +2,7 @@
 and its own /etc/hosts and /etc/resolv.conf."""
 import contextlib
 import os
+import re
 import socket
 import subprocess
 import sys
@@ -85,13 +86,13 @@ class Machine:
         self.write("hosts", f"{LATE} {NAME}\n")
 
     def waits(self, what, words):
-        pattern = "waiting for .*" + words
+        pattern = "waiting for " + words
         until(lambda: self.node.logged(pattern) or not self.node.alive(), f"{what}: it says so")
         check(self.node.alive(), f"{what}: exit {self.node.process.poll()}: {self.node.log[-1:]}")
-        self.told(b"STATUS=waiting for")
+        self.told("^STATUS=.*" + pattern)
 
-    def told(self, words):
-        while words not in self.manager.recv(999):
+    def told(self, pattern):
+        while not re.search(pattern, self.manager.recv(999).decode()):
             pass
 
 
@@ -116,7 +117,7 @@ def test_a_start_waits_for_each_address_and_name():
             machine.get_network()
         for machine, what in zip(all_of_them, AWAITED):
             machine.node.wait_until_it_serves(READY)
-            machine.told(b"READY=1")
+            machine.told("READY=1")
             check(len(machine.node.logged("waiting for an address")) <= 2, f"{what}: few lines")
             equal(machine.node.stop(), 0, f"{what}: exit code")
 
@@ -128,6 +129,22 @@ def test_a_signal_ends_each_wait():
         for machine, (what, (_, words)) in zip(all_of_them, AWAITED.items()):
             machine.waits(what, words)
             equal(machine.node.stop(), 0, f"{what}: exit code")
+
+
+@slow
+@OWN
+def test_a_listener_loses_its_address_while_the_node_waits_for_its_cluster():
+    """The ports are bound again before each liveness epoch."""
+    listener = f'[[listener]]\nbind = "{LATE}"\nport = 1884\n'
+    with machines(listener + cluster("", NAME)) as (machine,):
+        machine.waits("at first", "an address")
+        machine.ip("address", "add", LATE + "/32", "dev", "lo")
+        machine.waits("the seed", NAME)
+        machine.ip("address", "delete", LATE + "/32", "dev", "lo")
+        machine.write("hosts", f"127.0.0.1 {NAME}\n")
+        machine.waits("again", "an address")
+        machine.ip("address", "add", LATE + "/32", "dev", "lo")
+        machine.node.wait_until_it_serves(READY)
 
 
 @OWN
@@ -146,7 +163,7 @@ def test_a_signal_ends_the_wait_for_a_silent_name_server():
 def test_outside_services_delay_no_start_and_a_taken_port_ends_it():
     with machines(OUTSIDE, AWAITED["a listener"][0]) as (free, taken):
         free.node.wait_until_it_serves()
-        taken.waits("a listener", LATE)
+        taken.waits("a listener", "an address")
         with taken.host.entered(), socket.create_server(("0.0.0.0", 1884)):
             taken.get_network()
             equal(taken.node.ended(), 1, "exit code")
