@@ -94,12 +94,10 @@ def test_the_role_changes_from_git_without_a_conflict():
     with site() as one:
         one.start(1)
         file = one.place / "set-up.toml"
-        file.write_text(ctl(one.data(1), "export") if not file.exists() else file.read_text())
         file.write_text(file.read_text().replace("devices/", "meters/").replace("= 7", "= 9"))
         one.apply()
-        # A reload reports each definition in which the node's file differs.
-        ctl(one.data(1), "reload")
         equal(run("ctl", "--data", one.data(1), "diff", f"{one.place}/set-up.toml")[0], 0)
+        # The problem is listed only after 10 s, so this also checks for its cause.
         check("role" not in run("ctl", "--data", one.data(1), "diff",
                                 f"{one.place}/node1/skald.toml")[1], "the node's file has no role")
         check("file_conflicts" not in run("ctl", "--data", one.data(1), "problems")[1], "conflict")
@@ -150,7 +148,7 @@ def test_one_node_grows_to_three_and_four_and_gets_a_name():
         for port in range(9883, 9887):
             until(lambda port=port: all_.answers_to(port, "203.0.113.7"), "it is reloaded", LONG)
             check(all_.answers_to(port, "first.example.org"), "the old name stays")
-        equal(len(ask(all_.data(1), "nodes")["nodes"]), 4)
+        equal(len(ask(all_.data(1), "nodes")), 4)
 
 
 @slow
