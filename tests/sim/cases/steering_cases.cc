@@ -93,7 +93,9 @@ SKALD_MQTT_CASE(the_delays_of_links_are_no_drift, 915) {
 
 /// Nodes of release 1.2.0 compare no clocks. The one newer node has no witness, so its jump counts.
 SKALD_MQTT_CASE(without_witnesses_a_pause_counts_at_once) {
-  SteeredWorld world(broker::kThree);
+  MqttNodeOptions options = broker::kThree;
+  options.config.node.founding_level = kOldestLevel;
+  SteeredWorld world(options);
   for (const std::size_t number : {2U, 3U}) {
     world.at(number).crash();
     world.at(number).supported_level = kOldestLevel;
