@@ -99,8 +99,9 @@ void replace_each(std::string& text, const std::string& old, const std::string& 
 }  // namespace
 
 const char* const kSetUpFile =
-    R"(# The cluster's definitions. Keep this file in Git, and run `skald ctl apply set-up.toml` after
-# each change. Add roles, tenants, queues, streams, sinks and bridges here.
+    R"(# The cluster's definitions. Keep this file in Git, and run
+# `skald ctl apply set-up.toml` after each change.
+# Add roles, tenants, queues, streams, sinks and bridges here.
 
 # The role of each client with a certificate, unless it has a user with other roles.
 [[role]]
