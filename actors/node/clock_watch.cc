@@ -23,7 +23,11 @@ Status ClockWatch::begin(store::DataDirectory* directory, node::StartClock::Star
 
 bool ClockWatch::look(bool have_stores_started) {
   if (clock_.is_settled() && clock_.awaits_verdict()) return false;
-  for (const auto& [node, heard] : clock_.take_heard()) core_.hear(heard.hello, heard.monotonic_us);
+  for (const auto& [from, heard] : clock_.take_heard()) {
+    const gossip::Hello& says = heard.hello;
+    const node::ClockReading reading{says.wall_ms, says.stored_ahead_ms, says.is_clock_trusted};
+    core_.hear({from, says.name, says.clock_ms, says.has_time, reading}, heard.monotonic_us);
+  }
   const auto write = [this](const store::StoredClock& next) {
     return directory_ == nullptr ? Status() : directory_->write_clock(next);
   };

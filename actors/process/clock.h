@@ -1,8 +1,8 @@
 // Node time (design.md section 4): the wall clock at startup plus the CLOCK_BOOTTIME elapsed since
 // then, as gossip/node_time.h corrects it.
 //
-// Node time ignores later jumps of the wall clock. Before the node stamps anything, ClockWatch sets it
-// to the time of the cluster (mqtt/node/start_clock.h).
+// Node time ignores later jumps of the wall clock. Before the node stamps anything, ClockWatch sets
+// it to the time of the cluster (mqtt/node/start_clock.h).
 // The broker reads clocks only here.
 #pragma once
 

@@ -122,7 +122,7 @@ constexpr KindInfo kKinds[] = {
    "a node",
    "Sessions, messages and bans may expire late, and the node rotates no backup out.",
    "`date -u` on that machine shows its clock; the log of its start tells what was not counted.",
-   "Set the clock if it is wrong; after a real outage, this ends in a day (docs/guides/clocks.md)."},
+   "Set the clock if it is wrong; after a real outage, wait a day (docs/guides/clocks.md)."},
   {Kind::link_broken, "link_broken", Severity::warning, lasting(10),
    "two nodes",
    "The two nodes reach each other only through a third one, which must not fail.",

@@ -1,5 +1,5 @@
-// Safety checks of the node lifecycle, numbered 481 to 499 and from 901. A test build can switch each one off
-// (config/base/guard.h), to prove that the `members` simulation notices.
+// Safety checks of the node lifecycle, numbered 481 to 499 and from 901. A test build can switch
+// each one off (config/base/guard.h), to prove that the simulator notices.
 #pragma once
 
 #include "config/base/guard.h"

@@ -2,7 +2,6 @@
 
 #include <cstdlib>
 
-#include "gossip/hello.h"
 #include "kv/timing.h"
 #include "mqtt/node/guards.h"
 
@@ -63,16 +62,16 @@ store::StoredClock clock_to_store(const ClockReading& own, std::uint64_t node_ms
   return {ahead(own.wall_ms, node_ms), is_disbelieved ? node_ms + timing::kDayMs : 0};
 }
 
-void StartClock::hear(const gossip::Hello& theirs, std::uint64_t monotonic_us) {
+void StartClock::hear(const Peer& theirs, std::uint64_t monotonic_us) {
   if (is_decided_ || told_ || theirs.clock_ms == 0) return;
   if (theirs.has_time) {
     told_ = {{theirs.clock_ms}, monotonic_us};
     teller_ = theirs.name;
     return;
   }
+  Heard& heard = heard_[theirs.node] = {theirs.reading, monotonic_us};
   // Release 1.2.0 tells only its wall clock less its stored difference.
-  const std::uint64_t wall_ms = theirs.wall_ms != 0 ? theirs.wall_ms : theirs.clock_ms;
-  heard_[theirs.node] = {{wall_ms, theirs.stored_ahead_ms, theirs.is_clock_trusted}, monotonic_us};
+  if (heard.reading.wall_ms == 0) heard.reading.wall_ms = theirs.clock_ms;
 }
 
 /// The time of the cluster; nullopt while this node must wait for it.

@@ -22,10 +22,6 @@
 #include "config/base/wall_time.h"
 #include "kv/store/stored_clock.h"
 
-namespace skald::gossip {
-struct Hello;
-}
-
 namespace skald::node {
 
 /// 2026-01-01. A wall clock before it has not been set.
@@ -67,6 +63,14 @@ class StartClock {
     std::uint64_t node_us = 0;
     std::uint64_t monotonic_us = 0;
   };
+  /// What the hello of another node tells of its clocks (gossip/hello.h).
+  struct Peer {
+    NodeId node;
+    std::string name;
+    std::uint64_t clock_ms = 0;
+    bool has_time = false;
+    ClockReading reading{};
+  };
   /// Replaces the file CLOCK, and syncs it.
   using Write = std::function<Status(const store::StoredClock&)>;
 
@@ -80,7 +84,7 @@ class StartClock {
   }
 
   /// Takes the hello of an accepted node, which has arrived at `monotonic_us`.
-  void hear(const gossip::Hello& theirs, std::uint64_t monotonic_us);
+  void hear(const Peer& theirs, std::uint64_t monotonic_us);
   /// Takes the newest stamp of a local store, from host::Untimed or host::Started.
   void on_stamp(std::uint64_t stamp_us) { stamp_us_ = std::max(stamp_us_, stamp_us); }
   /// Takes host::Untimed::voters of the dist store.

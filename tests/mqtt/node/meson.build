@@ -1,1 +1,2 @@
-node_tests = files('lifecycle_test.cc', 'start_clock_test.cc', 'backup_schedule_test.cc')  # a part of the test 'problems'
+# A part of the test 'problems'.
+node_tests = files('lifecycle_test.cc', 'start_clock_test.cc', 'backup_schedule_test.cc')

@@ -4,8 +4,6 @@
 
 #include <boost/test/unit_test.hpp>
 
-#include "gossip/hello.h"
-
 namespace skald::node {
 namespace start_clock_test {
 
@@ -26,11 +24,7 @@ struct Leader {
     clock.on_voters(std::move(voters));
   }
   void hear(std::uint64_t node, std::uint64_t clock_ms, bool has_time = false) {
-    gossip::Hello hello;  // as release 1.2.0 sends it
-    hello.node = NodeId{node};
-    hello.clock_ms = clock_ms;
-    hello.has_time = has_time;
-    clock.hear(hello, 0);
+    clock.hear({NodeId{node}, "n", clock_ms, has_time}, 0);  // as release 1.2.0 tells it
   }
   /// Returns node time in ms.
   std::uint64_t look(bool have_stores_started = true) {

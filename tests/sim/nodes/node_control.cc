@@ -268,7 +268,9 @@ MqttLinks::End::Answer MqttNode::Control::meet(const gossip::Hello& theirs) {
   if (verdict.kind != gossip::Verdict::Kind::accept) return Answer::kRefused;
   met_[theirs.node] = theirs.process;
   counters_.learn(theirs.node, theirs.process, theirs.counters);
-  node_.clock_.hear(theirs, now_us());
+  const node::ClockReading reading{theirs.wall_ms, theirs.stored_ahead_ms, theirs.is_clock_trusted};
+  node_.clock_.hear({theirs.node, theirs.name, theirs.clock_ms, theirs.has_time, reading},
+                    now_us());
   if (!node_.clock_.is_settled()) node_.after(0, [this] { watch_clock(); });
   return Answer::kAccepted;
 }

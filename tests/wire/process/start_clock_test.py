@@ -33,7 +33,7 @@ def has_things(site):
     reader = reader_of(site)
     equal(reader.connack.present, 1, "session present")
     gets(reader, b"x")
-    equal(len(site.ask("history", "a", "--since", "5000d")["messages"]), 1, "messages of the stream")
+    equal(len(site.ask("history", "a", "--since", "5000d")["messages"]), 1, "history")
     equal(len(site.ask("peek", "$delayed")["messages"]), 1, "delayed messages")
     equal(len(site.ask("bans")["bans"]), 1, "bans")
 
