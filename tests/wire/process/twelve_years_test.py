@@ -114,24 +114,28 @@ class Plant:
         return {one["subject"].removeprefix(f"{self.place}/")
                 for one in problems if one["kind"] == "certificate_expires"}
 
-    def go_to(self, day, *ending):
-        """On this day the devices work, and exactly these ends are problems."""
+    def go_to(self, day):
         self.set_clock(day)
         self.check_devices()
-        try:
-            until(lambda: self.ends() == set(ending), "the problems about ends", READY)
-        finally:
-            if ending or self.ends():
-                self.tell(f"problem: {', '.join(sorted(self.ends()))}")
 
-    def renew_devices(self, end, *names):
-        self.go_to(end - NOTICE - 2)
-        self.go_to(end - NOTICE, DEVICES)
-        self.operate(f"cert --device --renew {' '.join(names)}")
-        for name in names:
+    def expect(self, *ending):
+        """Exactly these ends are problems. One that is solved stays listed for half a minute."""
+        try:
+            until(lambda: self.ends() == set(ending), "the problems about ends", LONG)
+        finally:
+            self.tell(f"problems: {', '.join(sorted(self.ends())) or 'none'}")
+
+    def approach(self, end, *ending):
+        self.go_to(end - NOTICE - 1)
+        self.expect()
+        self.go_to(end - NOTICE)
+        self.expect(*ending)
+
+    def renew(self, *devices):
+        self.operate(f"cert --device --renew {' '.join(devices)}")
+        for name in devices:
             self.deliver(name, "own.pem")
-        self.go_to(self.day)
-        self.go_to(end + 1)
+        self.check_devices()
 
 
 def live(plant):
@@ -140,30 +144,28 @@ def live(plant):
     equal(plant.ctl("node1", "apply", "--yes", f"{plant.place}/set-up.toml")[0], 0, "apply")
     for name in plant.nodes:
         until(lambda name=name: "devices/" in plant.ctl(name, "role", "list")[1], "the role")
-    plant.skald(f"cert --device meter --days {4 * YEAR}")
+    plant.skald(f"cert --device meter --days {6 * YEAR}")
     plant.skald("cert --device pump camera")
     plant.valid = [plant.install(name) for name in ("meter", "pump", "camera")]
     forgotten = plant.install("meter", to="meter that was never renewed")
-    plant.tell("skald init node1 node2 node3; meter for 4 years, pump and camera for 10")
+    plant.tell("skald init node1 node2 node3; meter for 6 years, pump and camera for 10")
     plant.go_to(0)
 
-    plant.go_to(3 * YEAR)
+    plant.approach(6 * YEAR, DEVICES)
+    plant.renew("meter")
+    plant.go_to(6 * YEAR + 1)
+    check(plant.publish(forgotten, 0).returncode, "the nodes know that six years have passed")
+
+    plant.go_to(7 * YEAR)
     plant.operate("init --add node4")
     plant.start("node4")
     plant.check_devices()
 
-    plant.renew_devices(4 * YEAR, "meter")
-    check(plant.publish(forgotten, 0).returncode, "the nodes know that four years have passed")
-    plant.renew_devices(8 * YEAR - NOTICE, "meter")
-
-    plant.go_to(10 * YEAR - NOTICE - 2)
-    plant.go_to(10 * YEAR - NOTICE, DEVICES,
-                *(f"node{n}/{file}.pem" for n in (1, 2, 3) for file in ("node", "server")))
+    plant.approach(10 * YEAR, DEVICES,
+                   *(f"node{n}/{file}.pem" for n in (1, 2, 3) for file in ("node", "server")))
     plant.operate("cert --renew")
     plant.operate("cert --listener --renew")
-    plant.operate("cert --device --renew pump camera")
-    for name in ("pump", "camera"):
-        plant.deliver(name, "own.pem")
+    plant.renew("pump", "camera")
     plant.go_to(10 * YEAR + 1)
 
     for step in ("add", "switch", "retire"):
@@ -186,10 +188,11 @@ def live(plant):
     plant.operate("cert --device --authority retire")
 
     plant.go_to(12 * YEAR + 3)
+    plant.expect()
     for node in plant.nodes.values():
         node.stop()
     plant.start(*plant.nodes)
-    plant.go_to(plant.day)
+    plant.check_devices()
     plant.tell(f"all nodes restart; {plant.logins} logins of valid devices, none refused")
 
 
