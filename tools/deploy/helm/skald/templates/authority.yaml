@@ -6,7 +6,7 @@ type: kubernetes.io/tls
 {{- with lookup "v1" "Secret" .Release.Namespace (include "skald.authoritySecret" .) }}
 data: {{ toJson .data }}
 {{- else }}
-{{- $authority := genCAWithKey "Skald cluster authority" 3650 (genPrivateKey "ecdsa") }}
+{{- $authority := genCAWithKey "Skald cluster authority" 10958 (genPrivateKey "ecdsa") }}
 data:
   tls.crt: {{ b64enc $authority.Cert }}
   tls.key: {{ b64enc $authority.Key }}
