@@ -16,22 +16,22 @@ std::string seconds(Micros time) { return std::to_string(time / kSecond) + " s";
 }  // namespace
 
 Micros Lifetimes::Thing::earliest() const {
-  const Micros end = from + life_s * kSecond;
+  const Micros end = from + lifetime_s * kSecond;
   return end - std::min(end, early + slack);
 }
 
 Micros Lifetimes::Thing::latest() const {
   if (may_be_late) return UINT64_MAX;
   // A stream erases whole chunks, and each covers a sixteenth of its age (mqtt/stream/partition.h).
-  const Micros chunk = kind == Kind::streamed ? life_s * kSecond / 16 : 0;
-  return by + life_s * kSecond + chunk + slack;
+  const Micros chunk = kind == Kind::streamed ? lifetime_s * kSecond / 16 : 0;
+  return by + lifetime_s * kSecond + chunk + slack;
 }
 
 Lifetimes::Lifetimes(Shop& shop, Random random) : shop_(shop), random_(random) {
   for (const std::string name : {"streamed0", "streamed1"}) {
     shop_.add_stream({.name = name,
                       .filter = name + "/#",
-                      .max_age_s = stream_ages_s_.emplace_back(draw_life_s()),
+                      .max_age_s = stream_ages_s_.emplace_back(draw_lifetime_s()),
                       .partitions = 1});
   }
   MqttConnection& watcher = connect(shop_.cluster.in_use(), kWatcher, kNever);
@@ -43,7 +43,7 @@ Lifetimes::Lifetimes(Shop& shop, Random random) : shop_(shop), random_(random) {
   close_all();
 }
 
-std::uint32_t Lifetimes::draw_life_s() {
+std::uint32_t Lifetimes::draw_lifetime_s() {
   constexpr std::uint32_t kDayS = kDay / kSecond;
   constexpr std::uint32_t kSteps[] = {10, 120, 3 * 3600, 3 * kDayS, 60 * kDayS, 400 * kDayS};
   const std::size_t step = random_.below(std::size(kSteps) - 1);
@@ -87,17 +87,17 @@ void Lifetimes::close_all() {
 void Lifetimes::make(const Nodes& nodes, Weather weather) {
   std::vector<Thing*> all;
   for (std::size_t kind = 0; kind < std::size(kKindNames); ++kind) {
-    Thing thing{Kind(kind), kKindNames[kind], draw_life_s(), weather != Weather::calm};
+    Thing thing{Kind(kind), kKindNames[kind], draw_lifetime_s(), weather != Weather::calm};
     if (thing.kind == Kind::streamed) {
       const std::size_t stream = random_.below(stream_ages_s_.size());
       thing.name += std::to_string(stream);
-      thing.life_s = stream_ages_s_[stream];
+      thing.lifetime_s = stream_ages_s_[stream];
     }
     thing.name += "/" + std::to_string(++made_);
     prepare(*all.emplace_back(&things_.emplace(thing.name, thing).first->second), nodes);
   }
   wait_for_connacks();
-  for (Thing* thing : all) begin_life(*thing, nodes);
+  for (Thing* thing : all) begin_lifetime(*thing, nodes);
   wait_for([&] {
     return std::ranges::all_of(all, [this](Thing* thing) {
       thing->is_made |= thing->connection->acked > 0;
@@ -117,11 +117,12 @@ void Lifetimes::prepare(Thing& thing, const Nodes& nodes) {
   // A session and a will begin their time with the end of the connection, whatever ends it.
   thing.from = now();
   if (thing.kind == Kind::session) {
-    thing.connection = &connect(nodes, thing.name, thing.life_s);
+    thing.connection = &connect(nodes, thing.name, thing.lifetime_s);
     return;
   }
   if (thing.kind == Kind::will) {
-    const MqttWill will{shop_.stage.history.new_message(), thing.name, kQos1, false, thing.life_s};
+    const MqttWill will{shop_.stage.history.new_message(), thing.name, kQos1, false,
+                        thing.lifetime_s};
     thing.connection = &connect(nodes, thing.name, kNever, will);
     return;
   }
@@ -137,7 +138,7 @@ void Lifetimes::prepare(Thing& thing, const Nodes& nodes) {
   shop_.pass(500 * kMillisecond);
 }
 
-void Lifetimes::begin_life(Thing& thing, const Nodes& nodes) {
+void Lifetimes::begin_lifetime(Thing& thing, const Nodes& nodes) {
   MqttConnection& connection = *thing.connection;
   if (!connection.is_open()) return;
   switch (thing.kind) {
@@ -148,17 +149,17 @@ void Lifetimes::begin_life(Thing& thing, const Nodes& nodes) {
     case Kind::queued:
     case Kind::retained:
       return connection.publish(thing.name, kQos1, thing.kind == Kind::retained, false,
-                                thing.life_s);
+                                thing.lifetime_s);
     case Kind::streamed:
       return connection.publish(thing.name, kQos1);
     case Kind::delayed:
-      return connection.publish("$delayed/" + std::to_string(thing.life_s) + "/" + thing.name,
+      return connection.publish("$delayed/" + std::to_string(thing.lifetime_s) + "/" + thing.name,
                                 kQos1);
     case Kind::ban:
       admin::Ban ban;
       ban.kind = "client";
       ban.name = thing.name;
-      ban.seconds = thing.life_s;
+      ban.seconds = thing.lifetime_s;
       admin::Question question = ban;
       question.consent.yes = true;
       nodes[random_.below(nodes.size())]->ask(
@@ -250,18 +251,19 @@ void Lifetimes::allow_late() {
 
 void Lifetimes::ends_by(const Thing& thing, Micros at) {
   if (at >= thing.earliest()) return;
-  fail(thing, seconds(thing.from + thing.life_s * kSecond - at) + " early, where " +
+  fail(thing, seconds(thing.from + thing.lifetime_s * kSecond - at) + " early, where " +
                   seconds(thing.early) + " are allowed");
 }
 
 void Lifetimes::ends_after(const Thing& thing, Micros at) {
-  if (at > thing.latest()) fail(thing, seconds(at - thing.by - thing.life_s * kSecond) + " late");
+  if (at > thing.latest())
+    fail(thing, seconds(at - thing.by - thing.lifetime_s * kSecond) + " late");
 }
 
 void Lifetimes::fail(const Thing& thing, const std::string& how) {
   shop_.expect(false, "I17",
                thing.name + ", made at " + seconds(thing.from) + " for " +
-                   std::to_string(thing.life_s) + " s, is seen at " + seconds(now()) +
+                   std::to_string(thing.lifetime_s) + " s, is seen at " + seconds(now()) +
                    " to end at least " + how);
 }
 

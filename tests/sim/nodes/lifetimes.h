@@ -44,9 +44,9 @@ class Lifetimes {
   struct Thing {
     Kind kind;
     std::string name;  // its topic or client id
-    std::uint32_t life_s;
+    std::uint32_t lifetime_s;
     bool may_be_late;
-    Micros from = 0;  // its life has begun between these two times
+    Micros from = 0;  // its lifetime has begun between these two times
     Micros by = 0;
     Micros slack = 2 * kSecond;  // for whole seconds, and for what clocks may differ
     Micros early = 0;
@@ -61,14 +61,14 @@ class Lifetimes {
   };
 
   Micros now() const { return shop_.scheduler.now(); }
-  std::uint32_t draw_life_s();
+  std::uint32_t draw_lifetime_s();
   MqttConnection& connect(const Nodes& nodes, const std::string& client, std::uint32_t expiry_s,
                           const std::optional<MqttWill>& will = {});
   void wait_for(const std::function<bool()>& is_done);
   void wait_for_connacks();
   void close_all();
   void prepare(Thing& thing, const Nodes& nodes);
-  void begin_life(Thing& thing, const Nodes& nodes);
+  void begin_lifetime(Thing& thing, const Nodes& nodes);
   void take(const session::testing::Message& message);
   /// Nothing, if the thing's connection has failed.
   std::optional<bool> is_there(const Thing& thing) const;

@@ -14,8 +14,8 @@ inline bool has_wrong_clock(std::uint64_t seed, std::size_t nodes) {
 }
 
 /// If has_wrong_clock(): lets one machine's clocks drift, and sets its wall clock now and a few
-/// times in the next 15 s, by seconds or by years. Its time since boot does not jump, because leases
-/// rely on that (design.md, section 4).
+/// times in the next 15 s, by seconds or by years. Its time since boot does not jump, because
+/// leases rely on that (design.md, section 4).
 inline void draw_wrong_clock(std::uint64_t seed, MqttCluster& cluster, Scheduler& scheduler) {
   if (!has_wrong_clock(seed, cluster.nodes.size())) return;
   Random random(mix_seed(seed) ^ 0xc10c);
