@@ -17,7 +17,7 @@ MqttNode::Control::Control(MqttNode& node)
       lifecycle_({!node.alone(), directory_.cluster, directory_.in_use, 1, directory_.lacks_log}),
       stored_(directory_.counters),
       counters_(stored_.announced()) {
-  node.health_.note(Finding{counters_.standing, "this was detected at an earlier start"});
+  node.health_.note(skald::Finding{counters_.standing, "this was detected at an earlier start"});
   if (node.alone()) return;
   const landscape::Introduction self{.node = node.id_,
                                      .name = node.address,
@@ -261,7 +261,7 @@ MqttLinks::End::Answer MqttNode::Control::meet(const gossip::Hello& theirs) {
   const gossip::Verdict verdict =
       judge_hello(hello(), theirs, {.is_removed = is_removed, .has_twin = has_twin});
   if (verdict.outdates_us)
-    node_.health_.note(Finding{Standing::outdated, theirs.name + " has seen a newer one"});
+    node_.health_.note(skald::Finding{Standing::outdated, theirs.name + " has seen a newer one"});
   if (!verdict.clones.empty()) clones_ = verdict.clones;
   has_met_original_ |= verdict.must_end;
   if (is_removed) return Answer::kRemoved;

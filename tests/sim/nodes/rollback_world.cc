@@ -23,7 +23,7 @@ constexpr Micros kSettled = 90 * kSecond;
 /// The topics of retained messages. Each is written once.
 using Topics = std::set<std::string>;
 
-std::string title(const MqttNode& node) { return "node " + std::to_string(node.id().value); }
+std::string title_of(const MqttNode& node) { return "node " + std::to_string(node.id().value); }
 
 MqttOptions options_of(std::uint64_t seed) {
   MqttOptions options = draw_mqtt_options(seed, kNodes);
@@ -83,7 +83,7 @@ class RollbackWorld {
     cluster_.run_until([&] { return stage_.history.acked > acked; }, 2 * kSecond);
     if (!writer.is_closed()) writer.abort();
     if (stage_.history.acked == acked) return std::nullopt;
-    say(title(node) + " has acknowledged " + topic);
+    say(title_of(node) + " has acknowledged " + topic);
     return topic;
   }
 
@@ -135,7 +135,7 @@ class RollbackWorld {
       has[nodes[i]] = committed_;
       if (i >= victims) continue;
       const std::size_t age = random_.below(kSnapshots);
-      say(title(*nodes[i]) + " is rolled back to snapshot " + std::to_string(age));
+      say(title_of(*nodes[i]) + " is rolled back to snapshot " + std::to_string(age));
       ages[age].put_back.at(nodes[i]->id())();
       has[nodes[i]] = ages[age].topics;
     }
@@ -169,7 +169,7 @@ class RollbackWorld {
           10 * timing::kCountDirectoryUs);
       if (random_.one_in(2)) live();
     }
-    say("the clone of " + title(twin) + " gets the original seeds");
+    say("the clone of " + title_of(twin) + " gets the original seeds");
     clones_->stray(twin);
     if (has_passed) {
       // An outdated clone has to meet its original first.
@@ -185,7 +185,7 @@ class RollbackWorld {
 
   void check_original(const MqttNode& node) {
     if (node.is_retired || !node.is_up() || node.directory().is_outdated())
-      by_.fail({"P17", title(node) + " has its newest disk, but takes it for outdated"});
+      by_.fail({"P17", title_of(node) + " has its newest disk, but takes it for outdated"});
   }
 
   /// What the newest disks had is on a node that serves, or one of them waits for a person.
@@ -204,7 +204,7 @@ class RollbackWorld {
     by_.await_balance();
     for (const MqttNode* node : by_.members()) {
       if (by_.violation().none() && !std::ranges::includes(topics_of(*node), committed_))
-        by_.fail({"P17", title(*node) + " lacks an acknowledged message"});
+        by_.fail({"P17", title_of(*node) + " lacks an acknowledged message"});
     }
   }
 
@@ -214,7 +214,7 @@ class RollbackWorld {
       for (const MqttNode* node : by_.members()) {
         if (!node->serves() || !node->may_act()) continue;
         if (first == nullptr) first = node;
-        const std::string both = title(*first) + " and " + title(*node) + " serve other ";
+        const std::string both = title_of(*first) + " and " + title_of(*node) + " serve other ";
         if (topics_of(*first) != topics_of(*node)) return both + "retained messages";
         if (first->is_ready() && node->is_ready() && first->sessions() != node->sessions())
           return both + "sessions";

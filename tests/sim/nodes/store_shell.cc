@@ -209,7 +209,7 @@ void MqttNode::StoreShell::carry_out() {
   }
   use_disks(ready);
   node_.health_.note(ready.soundness);
-  for (const Finding& found : ready.findings) node_.health_.note(found);
+  for (const skald::Finding& found : ready.findings) node_.health_.note(found);
   if (ready.tick_period_ms != 0) process_->period_ms = ready.tick_period_ms;
   if (ready.tick_within_ms != 0)
     node_.after(ready.tick_within_ms * kMillisecond, [this] { tick(); });
