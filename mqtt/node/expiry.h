@@ -19,8 +19,8 @@ inline constexpr std::int64_t kNoticeS = 30 * kDayS;
 /// A certificate of up to a week is short-lived by design. One below 90 days may be.
 inline constexpr std::int64_t kWeekS = 8 * kDayS, kQuarterS = 89 * kDayS;
 
-/// The notice for a certificate that is valid so long. Programs renew a short-lived one after at most two
-/// thirds, so it gets the last quarter. Otherwise it would seldom be without a warning.
+/// The notice for a certificate that is valid so long. Programs renew a short-lived one after at
+/// most two thirds, so it gets the last quarter. Otherwise it would seldom be without a warning.
 /// `is_renewed`: it has replaced another one of less than kQuarterS.
 constexpr std::int64_t notice_s(std::int64_t valid_s, bool is_renewed) {
   const bool is_short = valid_s <= (is_renewed ? kQuarterS : kWeekS);
