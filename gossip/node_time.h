@@ -7,7 +7,7 @@
 // * It takes corrections (balancers/cluster/clocks.h): at once if it is far behind, and otherwise
 //   gradually. No correction sets it back.
 //
-// A pure value, one for each process. Times are in us, and `boot_us` is the present time since boot.
+// A pure value, one for each process. Times are in us, and `boot_us` is the time since boot.
 #pragma once
 
 #include <algorithm>
