@@ -12,12 +12,14 @@ import os
 import pathlib
 import re
 import resource
+import shutil
 import subprocess
 import threading
 
 from tests.wire.admin.api_site import Site
 from tests.wire.certificates import Authority
 from tests.wire.clocks import wrong_clock
+from tests.wire.cluster.snapshots import counter_of, kill_all, roll_back, snapshot
 from tests.wire.harness import folder
 from tools.testbed import (Client, Cluster, Node, WireError, check, ctl, elapse, equal, free_ports,
                            run, until)
@@ -120,6 +122,49 @@ def scene_of_damage_in_a_cluster():
         site.start(2)
         witness.sees_none("disk_damaged", "rebuild_waits")
         until(lambda: site.has_voters(3), "all nodes vote", 120)
+
+
+def scene_of_one_snapshot():
+    with Site(3) as site:
+        witness = Witness(site.data(0))
+        until(lambda: counter_of(site, 2, at=0) >= 2, "it has counted")
+        site.kill(2)
+        snapshot(site, 2)
+        site.start(2).wait_until_it_serves(60)
+        until(lambda: counter_of(site, 2, at=0) >= 3, "it has counted again")
+        site.kill(1)
+        site.kill(2)
+        roll_back(site, 2)
+        site.start(2)
+        witness.sees(directory_outdated="node3: .*has seen this node with a newer one")
+        site.start(1)
+        witness.sees(data_set_aside="node3: .*/outdated holds")
+        shutil.rmtree(site.data(2) + "/outdated")
+        witness.sees_none("directory_outdated", "data_set_aside")
+        until(lambda: site.has_voters(3), "all nodes vote", 120)
+
+
+def scene_of_two_older_snapshots():
+    with Site(3) as site:
+        witness = Witness(site.data(0))
+        kill_all(site)
+        for index in (0, 1):
+            snapshot(site, index)
+        site.start_all()
+        site.ctl("role", "set", "newest", "allow publish x")
+        site.stop()
+        os.remove(site.data(2) + "/COUNTERS")
+        for index in (0, 1):
+            roll_back(site, index)
+            pathlib.Path(site.data(index), "COUNTERS").unlink(missing_ok=True)
+            site.start(index)
+        site.wait()
+        site.start(2)
+        witness.sees(directory_ahead="node3: .*which its leader lacks")
+        site.kill(2)
+        shutil.rmtree(site.data(2))
+        site.start(2).wait_until_it_serves(60)
+        witness.sees_none("directory_ahead")
 
 
 def scene_of_a_lost_end_and_a_salvage():

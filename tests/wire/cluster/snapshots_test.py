@@ -3,7 +3,8 @@ import os
 import shutil
 import sys
 
-from tests.wire.cluster.helpers import id_of, recover, wait_for_inbox_voters
+from tests.wire.cluster.helpers import recover, wait_for_inbox_voters
+from tests.wire.cluster.snapshots import counter_of, kill_all, roll_back, snapshot
 from tests.wire.harness import OWN, main, memory, slow
 from tools.testbed import READY, Cluster, Node, check, ctl, equal, output, run, until
 from tools.testbed.packets import puback, publish
@@ -16,31 +17,6 @@ def retain(node, payload):
 
 def retained(node):
     return node.subscriber(("state", 1)).next().payload
-
-
-def counter_of(cluster, index, at):
-    """That of node `index`, as node `at` has stored it."""
-    node = id_of(cluster, index)
-    try:
-        with open(os.path.join(cluster.data(at), "COUNTERS"), encoding="ascii") as file:
-            return max([int(line.split()[1], 16) for line in file if line.startswith(node)] or [0])
-    except FileNotFoundError:
-        return 0
-
-
-def snapshot(cluster, index):
-    shutil.copytree(cluster.data(index), cluster.data(index) + "-copy",
-                    ignore=shutil.ignore_patterns("ctl", "BALLAST"))
-
-
-def roll_back(cluster, index):
-    shutil.rmtree(cluster.data(index))
-    os.rename(cluster.data(index) + "-copy", cluster.data(index))
-
-
-def kill_all(cluster):
-    for index in cluster.live():
-        cluster.kill(index)
 
 
 def problem(cluster, index, kind):
