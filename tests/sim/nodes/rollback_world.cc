@@ -139,6 +139,10 @@ class RollbackWorld {
       ages[age].put_back.at(nodes[i]->id())();
       has[nodes[i]] = ages[age].topics;
     }
+    // The guide tells operators to do so after a reset of all nodes. Then only the logs differ.
+    if (victims == kNodes && !random_.one_in(4)) {
+      for (MqttNode* node : nodes) node->delete_counters();
+    }
     for (MqttNode* node : shuffled(nodes)) {
       if (!node->is_retired) by_.start(*node);
       by_.pass(random_.below(random_.one_in(2) ? kSecond : 70 * kSecond));
