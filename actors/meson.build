@@ -10,7 +10,7 @@ subdir('http')
 actors_dependencies = [config, net, admin, api, http_server, store, range, route, landscape,
   liveness,
   kv_wire, cluster_wire, mqtt_wire, balancers, gossip, auth, dist, inbox, retain, dispatch, session,
-  tenant, broker, services, lifecycle, problems, bridge, caf,
+  tenant, broker, services, lifecycle, restore, problems, bridge, caf,
   curl, libevent, prometheus, spdlog, threads]
 fail_point_sources = []
 if get_option('fail_points')
@@ -46,7 +46,7 @@ shell_units = {
     'process/capacity.cc', 'process/new_file.cc', 'process/service_manager.cc',
     'process/shell_command.cc', 'process/signals.cc', 'process/watched_files.cc',
     'state/core_actors.cc', 'store/ballasted_disk.cc', 'store/disk_watch.cc',
-    'store/holdings.cc', 'store/node_directory.cc', 'store/restore.cc', 'store/scrubber.cc')],
+    'store/holdings.cc', 'store/node_directory.cc', 'store/scrubber.cc')],
   'console': [cold_unit, files(
     'console/console_certificate.cc', 'console/console_client.cc', 'console/console_gateway.cc',
     'console/console_listener.cc', 'console/console_system.cc')],

@@ -10,10 +10,10 @@
 #include "actors/process/log.h"
 #include "actors/process/new_file.h"
 #include "actors/process/shell_command.h"
-#include "actors/store/restore.h"
 #include "config/keys.h"
 #include "mqtt/admin/operations/overview.h"
 #include "mqtt/records/notes.h"
+#include "mqtt/restore/restore.h"
 
 namespace skald::actors {
 
@@ -141,7 +141,8 @@ Status ScheduledBackups::back_up(std::uint64_t now_s) {
       make_backup({[this](const admin::Question& question) { return ask_(question); }, write,
                    is_interrupted, options_.rate});
   if (!made) return made.error();
-  if (const auto read = verify_backup(file.temporary_path(), is_interrupted); !read)
+  store::PosixFileSystem files;
+  if (const auto read = restore::verify_backup(files, file.temporary_path(), is_interrupted); !read)
     return read.error();
   if (Status noted = note_origin(now_s); !noted) return noted;
   if (Status finished = file.finish(); !finished) return finished;

@@ -7,11 +7,11 @@
 
 #include "actors/backup/backup.h"
 #include "actors/process/new_file.h"
-#include "actors/store/restore.h"
 #include "config/keys.h"
 #include "kv/store/files.h"
 #include "mqtt/admin/operations/json.h"
 #include "mqtt/admin/operations/units.h"
+#include "mqtt/restore/restore.h"
 
 namespace skald::tools {
 
@@ -70,7 +70,8 @@ int back_up(const std::string& file, std::uint64_t megabytes, bool json, const A
 }
 
 int verify(const std::string& file, bool json) {
-  const Result<actors::BackupContents> found = actors::verify_backup(file, [] { return false; });
+  store::PosixFileSystem files;
+  const auto found = restore::verify_backup(files, file);
   if (!found) return report_failure(found.error());
   const std::string words = config::escaped(file) + ": ok; " + std::to_string(found->sessions) +
                             " sessions, " + std::to_string(found->retained) +

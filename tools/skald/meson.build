@@ -7,7 +7,8 @@ commands_sources = bench_cli + files(
   'remote_node.cc', 'set_up.cc', 'erase.cc', 'send_many.cc', 'recover.cc', 'files.cc',
   'private_node.cc', 'service_user.cc', 'sqlite_file.cc', 'token.cc', 'trace.cc',
   'import_users.cc', 'rebalance.cc', 'remove.cc', 'salvage.cc', 'scrub.cc', 'backfill.cc')
-commands_dependencies = [spdlog, auth, mosquitto, sink, salvage, config, bench, dependency('CLI11'),
+commands_dependencies = [spdlog, auth, mosquitto, sink, restore, salvage, config, bench,
+  dependency('CLI11'),
   dependency('libedit'), dependency('sqlite3'), dependency('libcurl'), jansson, crypto]
 commands = declare_dependency(dependencies: commands_dependencies,
   link_whole: static_library('skald_commands', commands_sources, include_directories: root,

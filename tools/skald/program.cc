@@ -17,9 +17,10 @@
 #include "actors/node/node.h"
 #include "actors/process/allocator.h"
 #include "actors/process/capacity.h"
+#include "actors/process/clock.h"
+#include "actors/process/entropy.h"
 #include "actors/process/fail_points.h"
 #include "actors/sink/target.h"
-#include "actors/store/restore.h"
 #include "config/base/release.h"
 #include "config/cluster_check.h"
 #include "config/file.h"
@@ -27,6 +28,7 @@
 #include "config/load.h"
 #include "gossip/hello.h"
 #include "mqtt/auth/load_directory.h"
+#include "mqtt/restore/restore.h"
 #include "mqtt/session/configured_limits.h"
 #include "mqtt/sink/rule_chains.h"
 #include "mqtt/sink/shaper.h"
@@ -148,8 +150,11 @@ bool restore(const std::string& file, const skald::config::Options& options, boo
   }
   const auto users = skald::auth::load_directory(options, skald::config::read_account_file, 0, 0);
   std::vector<std::string> notes;
+  skald::store::PosixFileSystem files;
+  const skald::restore::Machine machine{files, skald::actors::Clock::wall_ms(), trusts_clock,
+                                        skald::actors::random_u64};
   const auto restored =
-      users ? skald::actors::restore_backup(file, {options, **users}, trusts_clock, notes)
+      users ? skald::restore::restore_backup(machine, file, {options, **users}, notes)
             : users.error();
   if (!restored) {
     std::fprintf(stderr, "%s\n", restored.error().message.c_str());

@@ -5,11 +5,11 @@
 
 #include "actors/process/clock.h"
 #include "actors/process/new_file.h"
-#include "actors/store/restore.h"
 #include "config/keys.h"
 #include "kv/store/data_directory.h"
 #include "kv/store/overlay_file_system.h"
 #include "mqtt/admin/operations/views.h"
+#include "mqtt/restore/restore.h"
 #include "mqtt/salvage/salvage.h"
 
 namespace skald::tools {
@@ -82,7 +82,8 @@ Status salvage_and_report(const SalvageArguments& arguments) {
   std::error_code ignored;
   std::filesystem::remove_all(scratch, ignored);
   if (!losses) return losses.error();
-  const auto saved = actors::verify_backup(target.temporary_path(), [] { return false; });
+  store::PosixFileSystem disk;
+  const auto saved = restore::verify_backup(disk, target.temporary_path());
   if (!saved) return saved.error();
   if (Status s = target.finish(); !s) return s;
   const std::string file = config::escaped(arguments.file);

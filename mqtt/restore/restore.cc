@@ -1,4 +1,4 @@
-#include "actors/store/restore.h"
+#include "mqtt/restore/restore.h"
 
 #include <algorithm>
 #include <map>
@@ -7,15 +7,12 @@
 #include <utility>
 #include <vector>
 
-#include "actors/process/clock.h"
-#include "actors/process/entropy.h"
 #include "config/base/release.h"
 #include "config/base/store_kind.h"
 #include "kv/range/applier.h"
 #include "kv/range/backup_file.h"
 #include "kv/range/first_replica.h"
 #include "kv/store/data_directory.h"
-#include "kv/store/files.h"
 #include "kv/timing.h"
 #include "mqtt/broker/restore/restored_sessions.h"
 #include "mqtt/node/start_clock.h"
@@ -23,7 +20,7 @@
 #include "mqtt/records/state.h"
 #include "mqtt/retain/record.h"
 
-namespace skald::actors {
+namespace skald::restore {
 
 namespace {
 
@@ -82,7 +79,7 @@ class Restoring {
   explicit Restoring(BackupFile& backup) : backup_(backup) {}
 
   /// Reads and validates the whole file, before anything is written.
-  Status check(node::ClockReading clock, const std::function<bool()>& is_interrupted = {}) {
+  Status check(const std::function<bool()>& is_interrupted = {}) {
     std::map<StoreKind, std::vector<range::Boundary>> boundaries;
     Status read = backup_.each([&](const range::BackupBlock& block) -> Status {
       if (is_interrupted && is_interrupted()) return Error{"interrupted"};
@@ -118,16 +115,16 @@ class Restoring {
         !range::cover_all_keys(boundaries[StoreKind::retain])) {
       return Error{"the backup lacks a range"};
     }
-    clock.stored_ahead_ms = wall_.ahead_ms;
-    const std::uint64_t now_us = node::time_at_start(newest_us_ / 1000, {clock}) * 1000;
-    clock_ = node::clock_to_store(clock, now_us / 1000);
-    stamp_us_ = std::max(newest_us_ + timing::kRestoreAheadUs, now_us);
     const bool is_one = boundaries[StoreKind::dist] == std::vector{range::Boundary{}};
     return is_one ? Status() : Error{"a later release of Skald has written the backup"};
   }
 
-  Status write(store::DataDirectory& directory, const setup::File& own,
+  Status write(const Machine& machine, store::DataDirectory& directory, const setup::File& own,
                std::vector<std::string>& notes) {
+    const node::ClockReading clock{machine.wall_ms, wall_.ahead_ms, machine.trusts_clock};
+    const std::uint64_t now_ms = node::time_at_start(newest_us_ / 1000, {clock});
+    const store::StoredClock stored = node::clock_to_store(clock, now_ms);
+    stamp_us_ = std::max(newest_us_ + timing::kRestoreAheadUs, now_ms * 1000);
     queues_.obey(own.options);
     auto log = directory.open_log({});
     if (!log) return log.error();
@@ -137,6 +134,7 @@ class Restoring {
       stores_[kind] = std::move(*data);
     }
     for (auto& [number, range] : ranges_) {
+      range.descriptor.id = RangeId{machine.random()};
       range.space = stores_[range.kind]->allocate_space();
       range.local_space = stores_[range.kind]->allocate_space();
       range.descriptor.replicas = {
@@ -150,7 +148,7 @@ class Restoring {
       return records == nullptr ? Status{} : write_records(*records, own, notes);
     });
     if (written) {
-      broker::RestoredRecords last = queues_.finish(stamp_us_, Clock::wall_ms() * 1000);
+      broker::RestoredRecords last = queues_.finish(stamp_us_, machine.wall_ms * 1000);
       for (const std::string& title : last.replaced) notes.push_back(title + setup::kFileWins);
       records::Change meant = records::note(records::own_data_key(), 1);
       last.dist.push_back({range::Write::Kind::put, std::string(records::kStoredPrefix) + meant.key,
@@ -158,7 +156,7 @@ class Restoring {
       written = write_restored(std::move(last));
     }
     if (written) written = write_replicas(**log);
-    if (written && clock_ != store::StoredClock{}) written = directory.write_clock(clock_);
+    if (written && stored != store::StoredClock{}) written = directory.write_clock(stored);
     stores_.clear();  // close the stores before the directory
     return written;
   }
@@ -175,7 +173,6 @@ class Restoring {
              std::uint32_t level) {
     Fresh fresh;
     fresh.kind = kind;
-    fresh.descriptor.id = RangeId{random_u64()};
     fresh.descriptor.boundary = boundary;
     fresh.descriptor.epoch = {1, 1};
     fresh.descriptor.level = level;
@@ -277,7 +274,6 @@ class Restoring {
   /// do not contain, from the subscriptions and queues.
   std::uint64_t dist_ = 0;
   std::uint64_t newest_us_ = 0;
-  store::StoredClock clock_;  // for the new directory
   std::uint64_t stamp_us_ = 0;
   WallTime wall_;
   std::uint64_t retained_ = 0;
@@ -293,35 +289,34 @@ class Restoring {
 
 }  // namespace
 
-Result<BackupContents> verify_backup(const std::string& file,
-                                     std::function<bool()> is_interrupted) {
-  store::PosixFileSystem files;
+Result<BackupContents> verify_backup(store::FileSystem& files, const std::string& file,
+                                     const std::function<bool()>& is_interrupted) {
   BackupFile backup(files, file);
   if (Status s = backup.open(); !s) return s.error();
   Restoring restoring(backup);
-  if (Status s = restoring.check({Clock::wall_ms()}, is_interrupted); !s) return s.error();
+  if (Status s = restoring.check(is_interrupted); !s) return s.error();
   return restoring.contents();
 }
 
-Result<BackupContents> restore_backup(const std::string& file, const setup::File& own,
-                                      bool trusts_clock, std::vector<std::string>& notes) {
+Result<BackupContents> restore_backup(const Machine& machine, const std::string& file,
+                                      const setup::File& own, std::vector<std::string>& notes) {
   const std::string& data_dir = own.options.node.data_dir;
-  store::PosixFileSystem files;
+  store::FileSystem& files = machine.files;
   const Error in_use{data_dir +
                      ": holds data already. A backup is restored into an empty data directory"};
   if (files.exists(data_dir + "/log")) return in_use;  // fail before reading a large file
   BackupFile backup(files, file);
   if (Status s = backup.open(); !s) return s.error();
   Restoring restoring(backup);
-  if (Status s = restoring.check({Clock::wall_ms(), 0, trusts_clock}); !s) return s.error();
-  auto directory = store::DataDirectory::open(files, data_dir, NodeId{random_u64()});
+  if (Status s = restoring.check(); !s) return s.error();
+  auto directory = store::DataDirectory::open(files, data_dir, NodeId{machine.random()});
   if (!directory) return directory.error();
   if ((*directory)->in_use() || (*directory)->cluster()) return in_use;
-  const ClusterId cluster{random_u64()};
+  const ClusterId cluster{machine.random()};
   if (Status s = (*directory)->begin_founding(cluster); !s) return s.error();
-  if (Status s = restoring.write(**directory, own, notes); !s) return s.error();
+  if (Status s = restoring.write(machine, **directory, own, notes); !s) return s.error();
   if (Status s = (*directory)->join(cluster); !s) return s.error();
   return restoring.contents();
 }
 
-}  // namespace skald::actors
+}  // namespace skald::restore
