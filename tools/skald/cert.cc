@@ -8,6 +8,7 @@
 #include <cstdio>
 #include <cstring>
 #include <ctime>
+#include <filesystem>
 
 #include "config/file.h"
 #include "tools/skald/authority_folder.h"
@@ -62,6 +63,15 @@ class CertCommand {
 
   Status open_folder() {
     const bool may_create = !arguments_.names.empty() && !arguments_.renew;
+    if (!exists(path_ + "/authority.pem")) {
+      const std::string inner = arguments_.directory + "/certificates";
+      if (exists(inner + "/authority.pem"))
+        return Error{arguments_.directory + " has its authorities in a folder: use --dir " + inner};
+      if (!may_create) {
+        return Error{path_ + "/authority.pem is missing: run this in the folder of `skald init`, " +
+                     "or name the folder of the certificates by --dir"};
+      }
+    }
     for (const std::string& path : {arguments_.directory, path_}) {
       if (may_create && mkdir(path.c_str(), 0700) != 0 && errno != EEXIST)
         return Error{path + ": " + std::strerror(errno)};
@@ -90,17 +100,23 @@ class CertCommand {
     Status done = write_new(place + ".key", made->key, 0600);
     if (done) done = write_new(place + ".pem", made->certificate, 0644);
     if (!done) return done;
+    std::printf("%s had no authority, so this makes a new one\n", path_.c_str());
     std::printf("wrote %s.key: keep it secret, no node needs it\nwrote %s.pem\n", place.c_str(),
                 place.c_str());
     return {};
   }
 
   Status revoke() {
-    const auto certificate = config::read_config_file(arguments_.revoke);
+    std::string file = arguments_.revoke;
+    if (std::error_code ignored; !std::filesystem::is_regular_file(file, ignored)) {
+      const std::string named = folder_->place_of(file, arguments_.device) + ".pem";
+      if (exists(named)) file = named;
+    }
+    const auto certificate = config::read_config_file(file);
     if (!certificate) return certificate.error();
     if (const Status done = folder_->revoke(certificate->text); !done)
-      return Error{arguments_.revoke + " is not revoked: " + done.error().message};
-    advice_ = arguments_.revoke + " is refused once each node has the new list as " +
+      return Error{file + " is not revoked: " + done.error().message};
+    advice_ = file + " is refused once each node has the new list as " +
               (of_ == Of::clients ? "[[listener]]" : "[cluster]") + " revoked_file.";
     return {};
   }
@@ -234,7 +250,7 @@ CLI::App* add_cert_command(CLI::App& app, CertArguments& arguments) {
           ->excludes(env);
   CLI::Option* revoke = cert->add_option("--revoke", arguments.revoke,
                                          "add this certificate and all its renewals to revoked.pem")
-                            ->type_name("FILE")
+                            ->type_name("NAME|FILE")
                             ->excludes(env, days, names, hosts, renew);
   cert->add_option("--authority", arguments.step, "change the authority, in these three steps")
       ->check(CLI::IsMember({"add", "switch", "retire"}))

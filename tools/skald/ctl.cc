@@ -33,7 +33,7 @@ Error no_node(const std::string& data) {
   const int reason = errno;
   std::string why = data + "/ctl: " + std::strerror(reason);
   if (reason == ENOENT || reason == ECONNREFUSED) {
-    why += "; no node runs with this data directory";
+    why += "; no node runs with this data directory, or it is still starting";
   } else if (reason == EACCES) {
     why += "; run this as the user of the node, or as root";
   }

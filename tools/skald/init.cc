@@ -117,7 +117,8 @@ class InitFolder {
   std::string next_steps() const {
     const Node& first = nodes_.front();
     if (new_files_.empty() && changed_files_.empty()) return "The set-up has all that already.\n";
-    std::string text = "The set-up is in " + config::escaped(root_.string()) + "; go on there.\n\n";
+    std::string text = "The set-up is in " + config::escaped(root_.string()) +
+                       ". Run the commands below, and `skald cert`, in that folder.\n\n";
     for (const auto& [name, ignored] : changed_files_) {
       text += name + " has changed: " +
               (first.is_local() ? "" : "copy it over the one in /etc/skald, and ") +

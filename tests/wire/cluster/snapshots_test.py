@@ -49,7 +49,8 @@ def expect_rebuild(cluster, proof):
 
 def expect_set_aside(cluster, payload):
     backup, restored = cluster.data(2) + ".backup", cluster.data(2) + "-restored"
-    output("salvage", os.path.join(cluster.data(2), "outdated"), backup)
+    advice = output("salvage", os.path.join(cluster.data(2), "outdated"), backup)
+    check("start a separate node" in advice, advice)
     with Node(arguments=("--data", restored, "--restore", backup)) as node:
         equal(retained(node), payload, "the data that was set aside")
 

@@ -193,6 +193,21 @@ def test_a_later_node_gets_the_env_of_the_folder():
 
 
 @OWN
+def test_a_wrong_folder_is_told_and_a_name_is_enough_to_revoke():
+    with folder() as place:
+        site = Site(place)
+        site.skald("init --dir site node1 node2")
+        check("use --dir site/certificates" in site.skald("cert --dir site --device a", fails=True),
+              "no second authority beside that of init")
+        check("in the folder of `skald init`" in site.skald("cert --renew", fails=True), "where")
+        check("makes a new one" in site.skald("cert --device a"), "a new authority is told")
+        check("clients/a.pem is refused" in site.skald("cert --device --revoke a"), "a device")
+        for kind, file in (("", "node"), ("--listener", "server")):
+            told = site.skald(f"cert --dir site/certificates {kind} --revoke node2")
+            check(f"node2/{file}.pem is refused" in told, told)
+
+
+@OWN
 def test_a_renewal_keeps_key_names_and_issue_time_and_a_revocation_finds_it():
     with folder() as place:
         site, device = Site(place), f"{CLIENTS}/shop_meter.pem"
