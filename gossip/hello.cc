@@ -119,7 +119,9 @@ std::vector<Difference> differences(const Hello& ours, const Hello& theirs) {
   // Report the difference only if the peer's clock is ahead of ours. If it seems to be behind, its
   // hello may merely have been delayed.
   const std::uint64_t ms = theirs.clock_ms > ours.clock_ms ? apart(ours, theirs) : 0;
-  if (ms > timing::kMaxClockDifferenceMs * ours.time_scale) {
+  // A starting node takes the time of a running one, and StartClock reports the difference.
+  const bool takes_theirs = theirs.has_time && !ours.has_time;
+  if (!takes_theirs && ms > timing::kMaxClockDifferenceMs * ours.time_scale) {
     found.push_back({"clock", "has a clock that is " + std::to_string(ms) +
                                   " ms ahead of that of this node: set both by NTP"});
   }

@@ -122,7 +122,8 @@ constexpr KindInfo kKinds[] = {
    "a node",
    "Sessions, messages and bans may expire late, and the node rotates no backup out.",
    "`date -u` on that machine shows its clock; the log of its start tells what was not counted.",
-   "Set the clock if it is wrong; after a real outage, wait a day (docs/guides/clocks.md)."},
+   "Set the clock if it is wrong. Once it is right, this ends within a day; "
+   "see docs/guides/clocks.md."},
   {Kind::link_broken, "link_broken", Severity::warning, lasting(10),
    "two nodes",
    "The two nodes reach each other only through a third one, which must not fail.",
@@ -207,7 +208,7 @@ constexpr KindInfo kKinds[] = {
    "a file",
    "New connections fail, because a certificate or revocation list is out of date or missing.",
    "`openssl x509 -dates -noout -in FILE` shows the dates of a certificate.",
-   "Renew it, or remove an authority that is out of use, and reload the node."},
+   "Check the machine's clock. If it is right, renew the file, or remove an unused authority."},
   {Kind::certificate_expires, "certificate_expires", Severity::warning, lasting(0),
    "a file, an API token, the certificates of devices, or the setting of a JWK set",
    "Connections or requests that depend on it will soon fail.",

@@ -2,6 +2,7 @@
 
 #include <cstdlib>
 
+#include "config/base/units.h"
 #include "kv/timing.h"
 #include "mqtt/node/guards.h"
 
@@ -10,6 +11,12 @@ namespace {
 
 std::int64_t ahead(std::uint64_t one, std::uint64_t other) {
   return static_cast<std::int64_t>(one - other);
+}
+
+/// The size of a difference, for the log.
+std::string amount(std::int64_t difference_ms) {
+  const auto ms = static_cast<std::uint64_t>(std::abs(difference_ms));
+  return ms < 10'000 ? std::to_string(ms) + " ms" : duration_text((ms + 500) / 1000);
 }
 
 /// The time that `clock` claims, or the stamp if the gap between the two counts as nothing.
@@ -94,10 +101,13 @@ std::optional<std::uint64_t> StartClock::agreed_ms(const Now& now, bool have_sto
 std::uint64_t StartClock::decide(const Now& now, std::uint64_t agreed_ms) {
   is_decided_ = true;
   heard_.clear();
+  wall_ = {};  // so that read() logs the difference from the decided time
   const ClockReading clock = own(now.wall_ms);
   if (clock.is_trusted) doubt_until_ms_ = 0;
-  const std::int64_t ahead_ms = ahead(clock.node_ms(), agreed_ms);
-  const std::string by = std::to_string(std::abs(ahead_ms) / 1000) + " s";
+  std::int64_t ahead_ms = ahead(clock.node_ms(), agreed_ms);
+  // A clock that was ahead and has been corrected is not behind by the stored difference.
+  if (ahead_ms < 0) ahead_ms = std::min<std::int64_t>(ahead(clock.wall_ms, agreed_ms), 0);
+  const std::string by = amount(ahead_ms);
   const std::string which = ahead_ms > 0 ? " ahead" : " behind";
   if (const auto until_ms = clock_to_store(clock, agreed_ms).doubt_until_ms;
       until_ms != 0 && start_.has_run) {
@@ -112,10 +122,10 @@ std::uint64_t StartClock::decide(const Now& now, std::uint64_t agreed_ms) {
                                timing::kMaxClockDifferenceMs * start_.time_scale);
   };
   if (agrees(clock.node_ms())) return agrees(now.node_us / 1000) ? now.node_us : agreed_ms * 1000;
+  if (ahead_ms == 0 || agrees(clock.wall_ms)) return agreed_ms * 1000;
   if (told_ || voters_.size() > 1) {
-    notices_.push_back({Notice::Level::warning, "cluster: the clock of this node is " +
-                                                    std::to_string(std::abs(ahead_ms)) + " ms" +
-                                                    which + "; it goes on with the time of " +
+    notices_.push_back({Notice::Level::warning, "cluster: the clock of this node is " + by + which +
+                                                    "; it goes on with the time of " +
                                                     (told_ ? teller_ : "the voters")});
   } else if (ahead_ms < -kStepMs) {
     notices_.push_back(
@@ -143,10 +153,10 @@ void StartClock::read(std::uint64_t wall_ms, std::uint64_t node_ms) {
   const std::int64_t ahead_ms = ahead(wall_ms, node_ms);
   if (std::abs(ahead_ms - wall_.ahead_ms) <= kStepMs) return;
   wall_.ahead_ms = std::abs(ahead_ms) <= kStepMs ? 0 : ahead_ms;
+  if (!is_decided_) return;  // until then, the difference is that of the last run
   notices_.push_back(
-      {Notice::Level::info, "the machine's clock is " +
-                                std::to_string((std::abs(wall_.ahead_ms) + 500) / 1000) +
-                                (wall_.ahead_ms < 0 ? " s behind" : " s ahead of") +
+      {Notice::Level::info, "the machine's clock is " + amount(wall_.ahead_ms) +
+                                (wall_.ahead_ms < 0 ? " behind" : " ahead of") +
                                 " node time; times of day follow it, and expiry does not"});
 }
 

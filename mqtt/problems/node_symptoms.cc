@@ -20,12 +20,12 @@ void add_service(const std::string& name, const Readings& now, Symptoms& to) {
   for (const auto& [thread, silent_ms] : now.unanswered) {
     if (silent_ms >= kHangsMs) to.add(Kind::thread_hangs, {}, name, thread + " does not answer");
   }
-  if (state.has_uncounted_gap) {
-    to.add(
-        Kind::clock_in_doubt, {}, name,
-        "at its start, its clock showed more than 30 days since its last run; they do not count");
-  } else if (state.clock_in_doubt && now.now.wall_ms < node::kClockIsSetMs) {
+  if (state.clock_in_doubt && now.now.wall_ms < node::kClockIsSetMs) {
     to.add(Kind::clock_in_doubt, {}, name, "its clock has not been set");
+  } else if (state.has_uncounted_gap) {
+    to.add(Kind::clock_in_doubt, {}, name,
+           "at a recent start, its clock showed more than 30 days since the run before; expiry "
+           "does not count them");
   }
   if (state.is_leaving) return;
   if (state.is_drained() && !state.has_bad_disk)

@@ -72,6 +72,9 @@ BOOST_AUTO_TEST_CASE(differences_are_told) {
   // A peer's clock that is behind ours is not reported, because its hello may just have been
   // delayed.
   BOOST_TEST(differences(theirs, hello(1)).empty());
+  Hello running = theirs;
+  running.has_time = true;
+  BOOST_TEST(differences(hello(1), running).empty());
   theirs.accounts_digest = 5;
   BOOST_TEST(differences(hello(1), theirs).size() == 2U);
   theirs.clock_ms = 0;

@@ -35,7 +35,7 @@ def test_a_clock_that_is_wrong_by_an_hour_ends_no_session():
         for direction in cut:
             direction.held = False
         cluster.wait()
-        cluster.nodes[2].wait_for_log("clock of this node is 3.* ms ahead")
+        cluster.nodes[2].wait_for_log("clock of this node is (1 h 0 min|59 min .*) ahead")
         until(cluster.has_spread_leaders, "the leaders are spread", READY)
         kept = [durable(cluster.nodes[1], f"s{number}").connack.present
                 for number in range(SESSIONS)]

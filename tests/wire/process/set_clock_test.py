@@ -31,7 +31,7 @@ def wrong_by(seconds, count):
 def set_right(site, clock):
     clock.step(0)
     for node in filter(None, site.nodes):
-        node.wait_for_log("the machine's clock is 172800 s")
+        node.wait_for_log("the machine's clock is 2 d 0 h")
 
 
 def leave_things(site):
@@ -65,7 +65,7 @@ def test_a_sink_tells_wall_time():
         with preloaded(clock.library, WALL_STEP=clock.file), \
                 Sinking(target, format="lines") as node:
             clock.step(0)
-            node.wait_for_log("the machine's clock is 172800 s")
+            node.wait_for_log("the machine's clock is 2 d 0 h")
             send(node, [b"x"])
             node.until(delivered=1)
         got = json.loads(target.requests()[0][1])
@@ -103,7 +103,7 @@ def test_a_node_that_was_down_meanwhile_expires_nothing_at_a_cold_start():
         site.start(0)  # neither can serve before it has heard the other
         site.wait()
         has_things(site)
-        site.nodes[2].wait_for_log("clock of this node is 172.* ms ahead")
+        site.nodes[2].wait_for_log("clock of this node is (2 d 0|1 d 23) h ahead")
 
 
 @slow

@@ -89,6 +89,21 @@ def test_a_restore_obeys_the_same_rule_and_an_operator_is_a_witness():
 
 @slow
 @brokers(None)
+def test_the_log_tells_the_true_difference_of_a_corrected_clock():
+    with Site(1) as site:
+        leave_things(site)
+        site.stop()
+        start_ahead(site)
+        site.wait()
+        site.nodes[0].wait_for_log(r"36\d\d d \d+ h of them do not count")
+        site.stop()
+        site.start(0)
+        site.wait()
+        site.nodes[0].wait_for_log("the clock is (1 d 0 h|23 h .*) behind the newest stored time")
+
+
+@slow
+@brokers(None)
 def test_an_operator_is_a_witness_for_one_start():
     with Site(1) as site:
         leave_things(site)
