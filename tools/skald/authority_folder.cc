@@ -132,6 +132,13 @@ bool AuthorityFolder::listeners_stay_with_old() const {
   return !old.may_cross_sign && std::cmp_greater(old.ends_s, actors::Clock::wall_ms() / 1000);
 }
 
+/// A change of the authority must not let a device back in whose time was meant to end.
+bool AuthorityFolder::has_run_out(const Issued& one) const {
+  return of_ == Of::clients && !one.facts.is_listener &&
+         std::cmp_less(one.facts.ends_s, actors::Clock::wall_ms() / 1000) &&
+         one.facts.ends_s < facts_of(old_->pair.certificate)->ends_s;
+}
+
 const Certificate& AuthorityFolder::listeners_signer() const {
   return listeners_stay_with_old() ? old_->pair : signing_.pair;
 }
@@ -294,7 +301,7 @@ Status AuthorityFolder::publish_without(const std::string& retired) {
 Status AuthorityFolder::add_authority() {
   if (old_) return Error{"the last change is not finished: `--authority retire` comes next"};
   if (next_) return publish();
-  const Result<std::string> known = env();
+  const Result<std::string> known = of_ == Of::nodes ? env() : std::string();
   const Result<Certificate> made =
       of_ == Of::clients ? make_client_authority() : make_cluster_authority(known ? *known : "");
   if (!made) return made.error();
@@ -322,7 +329,7 @@ Status AuthorityFolder::switch_authority() {
   for (const Issued& one : valid_certificates()) {
     if (has_signed(signer().certificate, one.text) || (one.facts.is_listener && listeners_stay))
       continue;
-    if (Status done = renew(one, 0); !done) return done;
+    if (Status done = has_run_out(one) ? Status() : renew(one, 0); !done) return done;
   }
   return publish();
 }
@@ -334,7 +341,8 @@ Status AuthorityFolder::retire_authority() {
   }
   const std::string retired = old_->pair.certificate;
   std::vector<Issued> left = valid_certificates();
-  std::erase_if(left, [&](const Issued& one) { return !has_signed(retired, one.text); });
+  std::erase_if(
+      left, [&](const Issued& one) { return !has_signed(retired, one.text) || has_run_out(one); });
   for (const Issued& one : left) {
     if (!one.facts.is_listener)
       return Error{one.place + ".pem is still of the old authority: repeat `--authority switch`"};

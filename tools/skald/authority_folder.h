@@ -95,6 +95,7 @@ class AuthorityFolder {
   std::vector<std::string> copies_of(const std::string& name) const;
   std::string file(const std::string& name) const { return path_ + "/" + name; }
   bool listeners_stay_with_old() const;
+  bool has_run_out(const Issued& one) const;  // requires old_
   Status write_certificate(const std::string& place, const std::string& text);
   Status update(const std::string& name, const std::string& ours, const std::string& retired);
   Status publish_without(const std::string& retired);

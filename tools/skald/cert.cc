@@ -175,8 +175,11 @@ class CertCommand {
     if (arguments_.renew || (before && !is_revoked && !arguments_.hosts.empty()))
       return before ? renew(*before) : before.error();
     for (const char* ending : {".key", ".pem"}) {
-      if (!is_revoked && exists(place + ending))
-        return Error{place + ending + " is there already: use --renew, or revoke it for a new key"};
+      if (is_revoked || !exists(place + ending)) continue;
+      return Error{place + ending + " is there already" +
+                   (before ? ": use --renew, or revoke it for a new key"
+                           : ", but without a certificate of a present authority: for a new one, "
+                             "delete its .key and .pem files")};
     }
     const Result<Certificate> made =
         arguments_.device     ? make_device_certificate(folder_->signer(), name, days())

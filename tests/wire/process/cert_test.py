@@ -282,6 +282,24 @@ def test_an_authority_of_release_1_2_changes_without_cross_signing():
                             f"-attime {int(time.time()) + 3600 * DAY}"), "it has its full life")
 
 
+@OWN
+def test_a_new_authority_admits_no_device_that_has_expired_or_is_revoked():
+    with folder() as place:
+        site, names = Site(place), ("meter", "guest", "late", "stolen")
+        site.skald("init", ahead="-9d")
+        site.skald("cert --device --days 7 guest late", ahead="-9d")
+        site.skald("cert --device meter stolen")
+        site.skald(f"cert --device --revoke {CLIENTS}/stolen.pem")
+        for line in ("--authority add", "--authority switch", "--renew late", "--authority retire"):
+            site.skald(f"cert --device {line}")
+        equal([name for name in names if site.is_admitted(f"{CLIENTS}/{name}.pem")],
+              ["meter", "late"])
+        check("delete its .key" in site.skald("cert --device stolen", fails=True), "the advice")
+        for ending in ("key", "pem"):
+            (site.place / CLIENTS / f"stolen.{ending}").unlink()
+        site.skald("cert --device stolen")
+
+
 @slow
 @OWN
 def test_mbed_tls_dials_an_address_and_follows_two_changes_of_the_authority():
