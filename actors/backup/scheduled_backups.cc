@@ -108,9 +108,9 @@ Status ScheduledBackups::check_origin() {
   info_.other_data.clear();
   directory_.emplace(options_.directory, node_.options.node.name);
   if (Status opened = open(); !opened) return opened;
-  if (schedule_->size() == 0 || is_meant(node_) ||
-      !notes_.are_of_other_data(cluster_.value, self_.value))
-    return {};
+  if (notes_.follow_into(cluster_.value, self_.value)) return directory_->write_notes(notes_);
+  if (schedule_->size() == 0 || is_meant(node_)) return {};
+  if (!notes_.are_of_other_data(cluster_.value, self_.value)) return {};
   info_.other_data = directory_->path_of(schedule_->last_s(UINT64_MAX));
   directory_.emplace(options_.directory + "/unconfirmed", node_.options.node.name);
   return {};

@@ -28,6 +28,13 @@ struct BackupNotes {
   bool are_of_other_data(std::uint64_t cluster, std::uint64_t node) const {
     return origin != 0 && origin != cluster && origin != node;
   }
+  /// Call it once the node serves. A single node that has founded a cluster has the same data under
+  /// a new id, which outlasts a rebuild of the node. Returns true if the notes have changed.
+  bool follow_into(std::uint64_t cluster, std::uint64_t node) {
+    if (cluster == 0 || origin != node) return false;
+    origin = cluster;
+    return true;
+  }
   /// Call it before a backup of `id` follows the one of `last_s`. Restored or new data has a new
   /// id, and its backups must not displace the earlier ones. Returns true in that case, and also
   /// for backups without notes, whose origin is unknown.

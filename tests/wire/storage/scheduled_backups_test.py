@@ -10,7 +10,7 @@ from tests.wire.admin.problem_scenes import Witness, send
 from tests.wire.clocks import DAY, WallClock
 from tests.wire.harness import OWN, folder, main, preloaded, slow
 from tests.wire.storage.small_disk import SmallDisk
-from tools.testbed import Node, check, ctl, equal, skald, until
+from tools.testbed import Cluster, Node, check, ctl, equal, skald, until
 from tools.testbed.packets import prop, puback, publish
 
 
@@ -237,6 +237,31 @@ def test_a_restore_or_the_returned_disk_ends_that_problem():
                 has_made(node, 3)
                 equal(Witness(data).lines(), [], f"problems after the {mend}")
             shutil.rmtree(data)
+
+
+@slow
+@OWN
+def test_a_single_node_founds_a_cluster_and_is_emptied_before_its_next_backup():
+    def start(seeds, interval):
+        nodes.configs[0].write(seeds=seeds, preamble=schedule(place, f"interval_s = {interval}\n"))
+        return nodes.start(0)
+
+    with folder() as place, Cluster(3, loops=1, start=False) as nodes:
+        has_made(start(None, 31 * DAY), 1)
+        ctl(nodes.data(0), "declare", "jobs", "jobs")
+        nodes.kill(0)
+        notes = pathlib.Path(place, ".node1-notes")
+        alone = notes.read_bytes()
+        start(nodes.seeds, 31 * DAY)
+        for index in (1, 2):
+            nodes.start(index)
+        nodes.wait()
+        until(lambda: nodes.has_voters(3), "all nodes vote", 120)
+        until(lambda: notes.read_bytes() != alone, "the backups count as those of the cluster")
+        nodes.kill(0)
+        shutil.rmtree(nodes.data(0))
+        has_made(start(nodes.seeds, 1), 1)
+        check(not os.path.exists(f"{place}/unconfirmed"), "the data counts as missing")
 
 
 @slow
