@@ -38,7 +38,7 @@ struct Hello {
   // The network sets these four, too (mqtt/node/start_clock.h).
   bool has_time = false;              ///< `clock_ms` is the time of the cluster
   std::uint64_t wall_ms = 0;          ///< the machine's raw wall clock; 0 from release 1.2.0
-  std::int64_t stored_ahead_ms = 0;   ///< the difference that the sender found at its start
+  std::int64_t stored_ahead_ms = 0;   ///< the difference: at its start; with a time, at present
   bool is_clock_trusted = false;      ///< it was started with `--trust-clock`
   std::uint64_t accounts_digest = 0;  ///< digest of users, rights and tenants
   config::Endpoint address;           ///< the address at which to dial the node

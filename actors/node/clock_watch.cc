@@ -36,7 +36,7 @@ bool ClockWatch::look(bool have_stores_started) {
     clock_.set(clock_.now_us() + static_cast<std::uint64_t>(by_us));
   Clock::set_wall_time(core_.wall_time());
   for (const Notice& notice : core_.take_notices()) log_notice(notice);
-  if (clock_.is_settled() || !core_.is_settled()) return false;
+  if (!core_.take_news()) return false;
   clock_.settle();
   return true;
 }

@@ -15,7 +15,7 @@ class ClockWatch {
   /// Applies the stored difference, before any store or network runs. Fails if it cannot be read.
   /// `directory` must outlive this object; it is null if the node keeps all data in memory.
   Status begin(store::DataDirectory* directory, node::StartClock::Start start);
-  /// See StartClock::look(). Returns true if node time has just been settled.
+  /// See StartClock::look(). Returns true if node time is settled, and a new hello is due.
   bool look(bool have_stores_started);
   node::StartClock& core() { return core_; }
 

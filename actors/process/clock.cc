@@ -65,12 +65,12 @@ void Clock::add_to(gossip::Hello& ours) const {
   ours.has_time = is_settled();  // first, because node time may be anything until it is true
   ours.clock_ms = now_ms();
   ours.wall_ms = wall_ms();
-  ours.stored_ahead_ms = stored_ahead_ms_;
+  ours.stored_ahead_ms = ours.has_time ? wall_ahead_ms_.load() : stored_ahead_ms_;
   ours.is_clock_trusted = is_trusted_;
 }
 
 void Clock::hear(const gossip::Hello& theirs) {
-  if (is_settled() || theirs.clock_ms == 0) return;
+  if (theirs.clock_ms == 0) return;
   const std::lock_guard lock(changing_);
   heard_[theirs.node] = {theirs, monotonic_us()};
 }

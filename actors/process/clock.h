@@ -38,7 +38,7 @@ class Clock {
   }
   /// Fills in the fields about clocks.
   void add_to(gossip::Hello& ours) const;
-  /// Until settle(), keeps the newest hello of each node for take_heard().
+  /// Keeps the newest hello of each node for take_heard().
   void hear(const gossip::Hello& theirs);
   std::map<NodeId, Heard> take_heard();
   gossip::TimeReading reading() const;

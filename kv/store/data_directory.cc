@@ -351,7 +351,8 @@ Result<StoredClock> DataDirectory::read_clock() {
   if (!content) return content.error();
   std::istringstream words(unsealed(*content).value_or(""));
   std::string what, number;
-  words >> what >> number >> clock.doubt_until_ms;  // release 1.2.0 knows only the first two
+  // Release 1.2.0 knows only the first two.
+  words >> what >> number >> clock.doubt_until_ms >> clock.lag_ms;
   if (what == kClockWord && parse(number, clock.ahead_ms, 10)) return clock;
   return damage(file +
                 ": damaged. It says by how much this machine's clock has been set. If you delete "
@@ -361,7 +362,8 @@ Result<StoredClock> DataDirectory::read_clock() {
 Status DataDirectory::write_clock(const StoredClock& clock) {
   return replace_file(files_, path_ + "/CLOCK",
                       sealed(std::string(kClockWord) + " " + std::to_string(clock.ahead_ms) + " " +
-                             std::to_string(clock.doubt_until_ms) + "\n"));
+                             std::to_string(clock.doubt_until_ms) + " " +
+                             std::to_string(clock.lag_ms) + "\n"));
 }
 
 Status DataDirectory::begin_founding(ClusterId cluster) {

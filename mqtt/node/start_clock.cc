@@ -28,6 +28,10 @@ std::uint64_t claimed_ms(const ClockReading& clock, std::uint64_t stamp_ms) {
   if (stamp_ms != 0 && ((was_unset && SKALD_GUARD(Guard::kNoGapFromUnset)) ||
                         (was_behind && SKALD_GUARD(Guard::kNoGapFromBehind))))
     return stamp_ms;
+  // The voter may have missed the last run. Its own difference then lacks what did not count there.
+  if (clock.lag_ms > std::max<std::int64_t>(clock.stored_ahead_ms, 0) &&
+      SKALD_GUARD(Guard::kLagBindsVoters))
+    return std::max(stamp_ms, WallTime{-clock.lag_ms}.of(clock.wall_ms));
   return std::max(stamp_ms, clock.node_ms());
 }
 
@@ -69,7 +73,14 @@ store::StoredClock clock_to_store(const ClockReading& own, std::uint64_t node_ms
   return {ahead(own.wall_ms, node_ms), is_disbelieved ? node_ms + timing::kDayMs : 0};
 }
 
+ClockReading StartClock::Heard::at(const Now& now) const {
+  ClockReading present = reading;
+  present.wall_ms += (now.monotonic_us - monotonic_us) / 1000;
+  return present;
+}
+
 void StartClock::hear(const Peer& theirs, std::uint64_t monotonic_us) {
+  if (theirs.has_time) ahead_of_[theirs.node] = theirs.reading.stored_ahead_ms;
   if (is_decided_ || told_ || theirs.clock_ms == 0) return;
   if (theirs.has_time) {
     told_ = {{theirs.clock_ms}, monotonic_us};
@@ -77,22 +88,19 @@ void StartClock::hear(const Peer& theirs, std::uint64_t monotonic_us) {
     return;
   }
   Heard& heard = heard_[theirs.node] = {theirs.reading, monotonic_us};
+  heard.reading.lag_ms = start_.stored.lag_ms;
   // Release 1.2.0 tells only its wall clock less its stored difference.
   if (heard.reading.wall_ms == 0) heard.reading.wall_ms = theirs.clock_ms;
 }
 
 /// The time of the cluster; nullopt while this node must wait for it.
 std::optional<std::uint64_t> StartClock::agreed_ms(const Now& now, bool have_stores_started) const {
-  const auto present = [&now](Heard heard) {
-    heard.reading.wall_ms += (now.monotonic_us - heard.monotonic_us) / 1000;
-    return heard.reading;
-  };
-  if (told_) return present(*told_).wall_ms;
+  if (told_) return told_->at(now).wall_ms;
   // The only voter leads at once. It first meets the nodes of its other ranges, which may serve.
   if (voters_.empty() || (voters_.size() == 1 && !have_stores_started)) return std::nullopt;
   std::vector<ClockReading> answers{own(now.wall_ms)};
   for (const auto& [node, heard] : heard_) {
-    if (std::ranges::count(voters_, node) > 0) answers.push_back(present(heard));
+    if (std::ranges::count(voters_, node) > 0) answers.push_back(heard.at(now));
   }
   return time_at_start(stamp_us_ / 1000, std::move(answers), voters_.size());
 }
@@ -100,7 +108,8 @@ std::optional<std::uint64_t> StartClock::agreed_ms(const Now& now, bool have_sto
 /// Returns the new node time, in µs.
 std::uint64_t StartClock::decide(const Now& now, std::uint64_t agreed_ms) {
   is_decided_ = true;
-  heard_.clear();
+  for (const auto& [node, heard] : std::exchange(heard_, {}))
+    ahead_of_.try_emplace(node, ahead(heard.at(now).wall_ms, agreed_ms));
   wall_ = {};  // so that read() logs the difference from the decided time
   const ClockReading clock = own(now.wall_ms);
   if (clock.is_trusted) doubt_until_ms_ = 0;
@@ -153,6 +162,7 @@ void StartClock::read(std::uint64_t wall_ms, std::uint64_t node_ms) {
   const std::int64_t ahead_ms = ahead(wall_ms, node_ms);
   if (std::abs(ahead_ms - wall_.ahead_ms) <= kStepMs) return;
   wall_.ahead_ms = std::abs(ahead_ms) <= kStepMs ? 0 : ahead_ms;
+  has_news_ = true;
   if (!is_decided_) return;  // until then, the difference is that of the last run
   notices_.push_back(
       {Notice::Level::info, "the machine's clock is " + amount(wall_.ahead_ms) +
@@ -160,9 +170,18 @@ void StartClock::read(std::uint64_t wall_ms, std::uint64_t node_ms) {
                                 " node time; times of day follow it, and expiry does not"});
 }
 
+/// With one wrong clock, the upper median is never below the difference of a right one.
+std::int64_t StartClock::lag_ms() const {
+  if (ahead_of_.empty()) return 0;
+  std::vector<std::int64_t> all{wall_.ahead_ms};
+  for (const auto& [node, ahead_ms] : ahead_of_) all.push_back(ahead_ms);
+  std::ranges::sort(all);
+  return all[all.size() / 2] > kStepMs ? all[all.size() / 2] : 0;
+}
+
 /// Returns true if the file is up to date.
 bool StartClock::keep(const Write& write) {
-  store::StoredClock next{stored_.ahead_ms, doubt_until_ms_};
+  store::StoredClock next{stored_.ahead_ms, doubt_until_ms_, lag_ms()};
   if (std::abs(wall_.ahead_ms - next.ahead_ms) > kStepMs) next.ahead_ms = wall_.ahead_ms;
   if (next == stored_ || (has_uncounted_gap_ && !SKALD_GUARD(Guard::kRestOfGapStored))) return true;
   const Status written = write(next);

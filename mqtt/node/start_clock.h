@@ -32,6 +32,7 @@ struct ClockReading {
   std::uint64_t wall_ms = 0;
   std::int64_t stored_ahead_ms = 0;  ///< see store::StoredClock
   bool is_trusted = false;           ///< an operator vouches for it: `--trust-clock`
+  std::int64_t lag_ms = 0;           ///< store::StoredClock::lag_ms of the leader that has heard it
 
   /// The wall clock less the stored difference. A clock that was behind may have been set since, so
   /// that difference is not added: in doubt, things expire late.
@@ -78,9 +79,10 @@ class StartClock {
   explicit StartClock(const Start& start)
       : start_(start), stored_(start.stored), doubt_until_ms_(start.stored.doubt_until_ms) {}
 
-  /// Until look() moves it, node time is the node_ms() of this. Hellos tell the rest.
+  /// Until look() moves it, node time is the node_ms() of this. Hellos tell the rest. Once the time
+  /// is settled, it has the present difference.
   ClockReading own(std::uint64_t wall_ms) const {
-    return {wall_ms, start_.stored.ahead_ms, start_.is_trusted};
+    return {wall_ms, is_settled_ ? wall_.ahead_ms : start_.stored.ahead_ms, start_.is_trusted};
   }
 
   /// Takes the hello of an accepted node, which has arrived at `monotonic_us`.
@@ -95,6 +97,8 @@ class StartClock {
   /// `have_stores_started` is Lifecycle's. A write that fails is tried again at the next call.
   std::int64_t look(Now now, bool have_stores_started, const Write& write);
   std::vector<Notice> take_notices() { return std::exchange(notices_, {}); }
+  /// True if a new hello is due: the time has been settled, or the difference has changed since.
+  bool take_news() { return is_settled_ && std::exchange(has_news_, false); }
 
   /// True once node time is decided, and its difference from the wall clock is on disk.
   bool is_settled() const { return is_settled_; }
@@ -109,11 +113,14 @@ class StartClock {
   struct Heard {
     ClockReading reading;
     std::uint64_t monotonic_us = 0;
+
+    ClockReading at(const Now& now) const;
   };
 
   std::optional<std::uint64_t> agreed_ms(const Now& now, bool have_stores_started) const;
   std::uint64_t decide(const Now& now, std::uint64_t agreed_ms);
   void read(std::uint64_t wall_ms, std::uint64_t node_ms);
+  std::int64_t lag_ms() const;
   bool keep(const Write& write);
 
   Start start_;
@@ -122,12 +129,14 @@ class StartClock {
   std::map<NodeId, Heard> heard_;  // of nodes without a time; at most one for each peer
   std::optional<Heard> told_;      // the node time of the first node that has one
   std::string teller_;
+  std::map<NodeId, std::int64_t> ahead_of_;  // the difference of each peer, in ms
   std::vector<NodeId> voters_;
   std::uint64_t stamp_us_ = 0;
   WallTime wall_;
   std::vector<Notice> notices_;
   bool is_decided_ = false;
   bool is_settled_ = false;
+  bool has_news_ = true;
   bool is_unset_ = false;
   bool has_uncounted_gap_ = false;
   bool has_failed_ = false;  // the last write

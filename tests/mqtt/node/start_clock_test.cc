@@ -104,6 +104,18 @@ BOOST_AUTO_TEST_CASE(nothing_is_stamped_until_the_rest_of_the_gap_is_on_disk) {
   BOOST_CHECK(leader.written == std::vector{wanted});
 }
 
+BOOST_AUTO_TEST_CASE(the_lag_is_the_upper_median_of_the_differences) {
+  Leader leader(kStamp, {NodeId{1}, NodeId{2}, NodeId{3}});
+  const auto lag_after = [&leader](std::uint64_t node, std::int64_t ahead_ms) {
+    leader.clock.hear({NodeId{node}, "n", kStamp, true, {.stored_ahead_ms = ahead_ms}}, 0);
+    leader.look();
+    return leader.written.back().lag_ms;
+  };
+  BOOST_TEST(lag_after(2, 9000) == 9000);
+  BOOST_TEST(lag_after(3, 0) == 0);
+  BOOST_TEST(lag_after(3, 5000) == 5000);
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace start_clock_test

@@ -43,8 +43,10 @@ struct Outage : broker::World {
     for (const auto& one : cluster.nodes) one->crash();
     pass(outage + kSecond);
   }
-  void start() {
-    for (const auto& one : cluster.nodes) one->start();
+  void start(const MqttNode* absent = nullptr) {
+    for (const auto& one : cluster.nodes) {
+      if (one.get() != absent) one->start();
+    }
     pass(8 * kSecond);
   }
   /// 3: less than half a day has counted; 2: a day; 1: less than 40 days; 0: more.
@@ -109,6 +111,32 @@ SKALD_MQTT_CASE(an_outage_that_a_clock_has_hidden_does_not_count_later, 905) {
     world.start();
   }
   return world.keeps(3);
+}
+
+/// The first node's clock stands still for ten days, and is set right at the next outage. In the
+/// second round, the only node whose own difference tells of those days stays away.
+SKALD_MQTT_CASE(a_voter_that_missed_a_run_brings_no_old_gap_back, 909) {
+  constexpr std::int64_t kStoodMs = 10 * Outage::kDayUs / 1000;
+  for (const bool all_return : {true, false}) {
+    Outage world(broker::kThree);
+    world.cut_power(10 * Outage::kDayUs);
+    world.first().step_clock(-kStoodMs);
+    world.start(world.cluster.nodes[2].get());
+    world.cut_power();
+    world.first().step_clock(kStoodMs);
+    world.start(all_return ? nullptr : world.cluster.nodes[1].get());
+    if (Violation found = world.keeps(3); !found.none()) return found;
+  }
+  return {};
+}
+
+SKALD_MQTT_CASE(an_outage_counts_though_a_voter_missed_a_run) {
+  Outage world(broker::kThree);
+  world.cut_power(Outage::kDayUs);
+  world.start(world.cluster.nodes[2].get());
+  world.cut_power(2 * Outage::kDayUs);
+  world.start(world.cluster.nodes[1].get());
+  return world.keeps(1);
 }
 
 SKALD_MQTT_CASE(idle_hours_are_no_part_of_an_outage, 908) {

@@ -183,14 +183,11 @@ class ClocksWorld {
     shop_.pass(random_.below(10 * kSecond));
     if (!random_.one_in(3)) return start(node);
     absent_ = &node;
-    absent_since_ = now();
   }
 
   void cut_power() {
     end(running());
     const std::int64_t error_before = error_of(odd_);
-    const Micros missed =
-        was_wrong_ && absent_ != nullptr && absent_ != &odd_ ? now() - absent_since_ : 0;
     const Micros outage = draw_time(), stopped_at = odd_.machine_clock().wall_us();
     shop_.pass(outage);
     if (errors_ == Errors::any && random_.one_in(4)) {
@@ -204,10 +201,7 @@ class ClocksWorld {
     // A single node has to believe an error that could as well be an outage.
     if (is_alone() && gain > 0)
       things_.allow_early(errors_ == Errors::absurd ? kDay : Micros(gain));
-    // A node that has missed a run cannot know how far its time fell behind (design.md, section 4).
-    if (gain > 0) things_.allow_early(std::min(missed, Micros(gain)));
-    MqttNode* const next = !is_alone() && random_.one_in(4) ? &any_node() : nullptr;
-    if (std::exchange(absent_, next) != next) absent_since_ = now() - outage;
+    absent_ = !is_alone() && random_.one_in(4) ? &any_node() : nullptr;
     for (auto loops = random_.one_in(3) ? random_.between(1, 8) : 0; loops > 0; --loops) {
       start_all();
       shop_.pass(random_.below(random_.one_in(2) ? 50 * kMillisecond : 4 * kSecond));
@@ -305,7 +299,6 @@ class ClocksWorld {
   const Errors errors_ = draw_errors();
   MqttNode& odd_ = any_node();
   MqttNode* absent_ = nullptr;  // it is down while the others serve
-  Micros absent_since_ = 0;
   Lifetimes things_{shop_, random_.fork()};
   bool was_wrong_ = false;     // a clock has been changed
   bool had_long_gap_ = false;  // above kBelieved

@@ -225,9 +225,9 @@ void MqttNode::Control::watch_clock() {
     was_settled ? void(node_.time_.not_before(now_us(), to_us)) : node_.time_.set(now_us(), to_us);
   }
   for (const Notice& notice : clock.take_notices()) say(notice.text);
-  if (was_settled || !clock.is_settled()) return;
+  if (!clock.take_news()) return;
   tell_hello();
-  if (lifecycle_.have_stores_started()) node_.after(0, [this] { go_on(); });
+  if (!was_settled && lifecycle_.have_stores_started()) node_.after(0, [this] { go_on(); });
 }
 
 void MqttNode::Control::tell_hello() {
