@@ -1,5 +1,7 @@
 #include "actors/backup/backup_directory.h"
 
+#include <spdlog/fmt/fmt.h>
+
 #include <algorithm>
 #include <cerrno>
 #include <ctime>
@@ -63,16 +65,17 @@ Result<node::BackupNotes> BackupDirectory::read_notes() {
   node::BackupNotes notes;
   if (files_.size(notes_path()) == -ENOENT) return notes;
   std::ifstream file(notes_path());
-  if (file >> notes.origin >> notes.spared_s >> notes.sent_s) return notes;
+  const bool is_whole{file >> notes.origin >> notes.spared_s >> notes.sent_s};
+  file >> notes.writer;
+  if (is_whole) return notes;
   return Error{notes_path() + ": cannot be read; delete it, and the existing backups will stay"};
 }
 
 Status BackupDirectory::write_notes(const node::BackupNotes& notes) {
   NewFile file(notes_path());
   if (Status created = file.create(); !created) return created;
-  const Status written =
-      file.write(std::to_string(notes.origin) + " " + std::to_string(notes.spared_s) + " " +
-                 std::to_string(notes.sent_s) + "\n");
+  const Status written = file.write(
+      fmt::format("{} {} {} {}\n", notes.origin, notes.spared_s, notes.sent_s, notes.writer));
   return written ? file.finish() : written;
 }
 

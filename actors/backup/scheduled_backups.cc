@@ -108,7 +108,7 @@ Status ScheduledBackups::check_origin() {
   info_.other_data.clear();
   directory_.emplace(options_.directory, node_.options.node.name);
   if (Status opened = open(); !opened) return opened;
-  if (notes_.follow_into(cluster_.value, self_.value)) return directory_->write_notes(notes_);
+  if (notes_.follow(cluster_.value, self_.value)) return directory_->write_notes(notes_);
   if (schedule_->size() == 0 || is_meant(node_)) return {};
   if (!notes_.are_of_other_data(cluster_.value, self_.value)) return {};
   info_.other_data = directory_->path_of(schedule_->last_s(UINT64_MAX));
@@ -157,8 +157,7 @@ Status ScheduledBackups::back_up(std::uint64_t now_s) {
 Status ScheduledBackups::note_origin(std::uint64_t now_s) {
   // By a wrong clock, the earlier backups cannot be told from the later ones.
   if (schedule_->is_in_doubt() && schedule_->size() > 0) return {};
-  const std::uint64_t id = cluster_ ? cluster_.value : self_.value;
-  if (notes_.continue_with(id, schedule_->last_s(now_s), now_s)) {
+  if (notes_.continue_with(cluster_.value, self_.value, schedule_->last_s(now_s), now_s)) {
     log_warning(
         "backup: {} and older files may be of other data than this node has now, so they stay "
         "until you delete them",

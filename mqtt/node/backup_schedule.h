@@ -22,28 +22,38 @@ struct BackupNotes {
   std::uint64_t origin = 0;    ///< the id of the cluster or single node that was backed up last
   std::uint64_t spared_s = 0;  ///< backups up to this one are of other data, and are never deleted
   std::uint64_t sent_s = 0;    ///< the last backup for which `[backup] command` has succeeded
+  std::uint64_t writer = 0;    ///< the id of the node; 0 in the notes of release 1.2.0
 
   /// True if the existing backups are of data that neither this cluster nor this node is. Unless
   /// that was meant (records::own_data_key()), the node has started without its data.
   bool are_of_other_data(std::uint64_t cluster, std::uint64_t node) const {
     return origin != 0 && origin != cluster && origin != node;
   }
-  /// Call it once the node serves. A single node that has founded a cluster has the same data under
-  /// a new id, which outlasts a rebuild of the node. Returns true if the notes have changed.
-  bool follow_into(std::uint64_t cluster, std::uint64_t node) {
-    if (cluster == 0 || origin != node) return false;
-    origin = cluster;
-    return true;
+  /// Call it once the node serves. A single node that has founded a cluster, or the last node of a
+  /// cluster that runs alone, has the same data under another id. True if the notes have changed.
+  bool follow(std::uint64_t cluster, std::uint64_t node) {
+    if (writer != node && (origin == 0 || are_of_other_data(cluster, node))) return false;
+    const BackupNotes before = *this;
+    claim(cluster, node);
+    return origin != before.origin || writer != before.writer;
   }
-  /// Call it before a backup of `id` follows the one of `last_s`. Restored or new data has a new
-  /// id, and its backups must not displace the earlier ones. Returns true in that case, and also
-  /// for backups without notes, whose origin is unknown.
-  bool continue_with(std::uint64_t id, std::uint64_t last_s, std::uint64_t now_s) {
+  /// Call it before a backup follows the one of `last_s`. Restored or new data has a new id, and
+  /// its backups must not displace the earlier ones. Returns true in that case, and also for
+  /// backups without notes, whose origin is unknown.
+  bool continue_with(std::uint64_t cluster, std::uint64_t node, std::uint64_t last_s,
+                     std::uint64_t now_s) {
     if (spared_s > now_s) spared_s = last_s;  // a clock that was ahead would spare all for years
-    const bool differs = origin != id && last_s > spared_s;
+    const std::uint64_t before = origin;
+    claim(cluster, node);
+    const bool differs = origin != before && last_s > spared_s;
     if (differs) spared_s = last_s;
-    origin = id;
     return differs;
+  }
+
+ private:
+  void claim(std::uint64_t cluster, std::uint64_t node) {
+    origin = cluster != 0 ? cluster : node;
+    writer = node;
   }
 };
 

@@ -81,8 +81,18 @@ BOOST_AUTO_TEST_CASE(notes_tell_other_data_and_spare_nothing_of_the_future) {
   BOOST_TEST(notes.are_of_other_data(0, 8));
   BOOST_TEST(!notes.are_of_other_data(9, 7));  // a single node has founded a cluster
   BOOST_TEST(!BackupNotes().are_of_other_data(0, 8));
-  notes.continue_with(7, kToday - kDay, kToday);
+  notes.continue_with(0, 7, kToday - kDay, kToday);
   BOOST_TEST(notes.spared_s == kToday - kDay);
+}
+
+BOOST_AUTO_TEST_CASE(notes_follow_a_node_into_a_cluster_and_out_of_it) {
+  BackupNotes notes{.origin = 7};
+  BOOST_TEST((!notes.follow(0, 8) && !notes.follow(9, 8) && !BackupNotes().follow(0, 7)));
+  BOOST_TEST((notes.follow(9, 7) && !notes.follow(9, 7)));
+  BOOST_TEST(notes.follow(9, 8));  // it is rebuilt
+  BOOST_TEST(!notes.follow(0, 6));
+  BOOST_TEST((notes.follow(0, 8) && !notes.are_of_other_data(0, 8)));
+  BOOST_TEST(!notes.continue_with(0, 8, kToday - kDay, kToday));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -266,6 +266,17 @@ def test_a_single_node_founds_a_cluster_and_is_emptied_before_its_next_backup():
 
 @slow
 @OWN
+def test_the_last_node_of_a_cluster_runs_alone_with_its_data():
+    with folder() as place, Cluster(1, loops=1, preamble=each_second(place)) as nodes:
+        has_made(nodes.nodes[0], 1)
+        nodes.kill(0)
+        nodes.configs[0].write(seeds=None)
+        has_made(nodes.start(0), 1)
+        check(not os.path.exists(f"{place}/unconfirmed"), "the data counts as missing")
+
+
+@slow
+@OWN
 def test_a_clock_ten_years_ahead_displaces_no_backup_and_stops_none():
     with folder() as place, folder() as other:
         clock, sent = WallClock(other), pathlib.Path(place, ".sent")
