@@ -28,7 +28,8 @@ Verdict judge_node(const Hello& ours, const Hello& theirs, const Acquaintance& k
   }
   if (known.is_removed) {
     return refuse(
-        "an operator has removed it from this cluster; to use it again, empty its data directory");
+        "an operator has removed it from this cluster, or an empty node has replaced it; to use "
+        "it again, empty its data directory");
   }
   if (ours.env != theirs.env) {
     return refuse("its [cluster] env is \"" + theirs.env + "\", that of this node \"" + ours.env +
@@ -64,6 +65,7 @@ Verdict judge_node(const Hello& ours, const Hello& theirs, const Acquaintance& k
 
 Verdict judge_hello(const Hello& ours, const Hello& theirs, const Acquaintance& known) {
   Verdict verdict = judge_node(ours, theirs, known);
+  if (verdict.kind == Verdict::Kind::itself) return verdict;  // its own address is among its seeds
   const bool outdates_us = is_outdated(ours, theirs);
   if (verdict.kind != Verdict::Kind::accept) {
     verdict.must_end = ours.node == theirs.node && ours.counters.standing == Standing::outdated &&
