@@ -119,8 +119,10 @@ std::vector<Difference> differences(const Hello& ours, const Hello& theirs) {
          "on the two until their configurations agree"});
   }
   // Report the difference only if the peer's clock is ahead of ours. If it seems to be behind, its
-  // hello may merely have been delayed.
-  const std::uint64_t ms = theirs.clock_ms > ours.clock_ms ? apart(ours, theirs) : 0;
+  // hello may merely have been delayed. Releases after 1.2.0 have `clock_wrong` instead, which does
+  // not take a pause for a wrong clock.
+  const bool is_ahead = theirs.wall_ms == 0 && theirs.clock_ms > ours.clock_ms;
+  const std::uint64_t ms = is_ahead ? apart(ours, theirs) : 0;
   // A starting node takes the time of a running one, and StartClock reports the difference.
   const bool takes_theirs = theirs.has_time && !ours.has_time;
   if (!takes_theirs && ms > timing::kMaxClockDifferenceMs * ours.time_scale) {

@@ -22,7 +22,6 @@ Status ClockWatch::begin(store::DataDirectory* directory, node::StartClock::Star
 }
 
 bool ClockWatch::look(bool have_stores_started) {
-  if (clock_.is_settled() && clock_.awaits_verdict()) return false;
   for (const auto& [from, heard] : clock_.take_heard()) {
     const gossip::Hello& says = heard.hello;
     const node::ClockReading reading{says.wall_ms, says.stored_ahead_ms, says.is_clock_trusted};
@@ -32,6 +31,7 @@ bool ClockWatch::look(bool have_stores_started) {
     return directory_ == nullptr ? Status() : directory_->write_clock(next);
   };
   const node::StartClock::Now now{Clock::wall_ms(), clock_.now_us(), Clock::monotonic_us()};
+  if (clock_.is_settled() && clock_.awaits_verdict()) return false;  // `now` may have met a jump
   if (const auto by_us = core_.look(now, have_stores_started, write))
     clock_.set(clock_.now_us() + static_cast<std::uint64_t>(by_us));
   Clock::set_wall_time(core_.wall_time());

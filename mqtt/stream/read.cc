@@ -146,8 +146,14 @@ class Reading {
   /// The stamps of those Appends to the chunk that may have wanted messages.
   Period stamps_in(const Chunk& chunk) const {
     constexpr std::int64_t kDayMs = 86'400'000;
+    constexpr std::uint64_t kStoredWithinMs = 60'000;
     const Period stamps{fetch_.window.since_ms, fetch_.window.until_ms};
-    if (!chunk.skew || !fetch_.shown) return stamps;
+    if (!fetch_.shown || (!chunk.skew && fetch_.max_bytes == 0)) return stamps;
+    if (!chunk.skew) {  // it may have been written with the present difference, or with none
+      const std::uint64_t until_ms = std::max(stamps.until_ms, fetch_.shown->until_ms);
+      return {std::min(stamps.since_ms, fetch_.shown->since_ms),
+              until_ms + std::min(kStoredWithinMs, Window::kNever - until_ms)};
+    }
     const std::int64_t since_ms = Skew::signed_ms(fetch_.shown->since_ms);
     // A reader takes all that follows its start. What was written on a clock far ahead would seem
     // recent for years, and make each reader start there.

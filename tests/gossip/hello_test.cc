@@ -75,6 +75,9 @@ BOOST_AUTO_TEST_CASE(differences_are_told) {
   Hello running = theirs;
   running.has_time = true;
   BOOST_TEST(differences(hello(1), running).empty());
+  Hello newer = theirs;  // it compares clocks itself, and ours may only have stood still
+  newer.wall_ms = newer.clock_ms;
+  BOOST_TEST(differences(hello(1), newer).empty());
   theirs.accounts_digest = 5;
   BOOST_TEST(differences(hello(1), theirs).size() == 2U);
   theirs.clock_ms = 0;

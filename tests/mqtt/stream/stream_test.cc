@@ -203,6 +203,30 @@ BOOST_AUTO_TEST_CASE(an_unreadable_record_fails_the_fetch_and_skips_nothing) {
               Fetched::Result::failed);
 }
 
+BOOST_AUTO_TEST_CASE(messages_of_level_3_are_found_by_the_times_that_they_show) {
+  level = 3;
+  declare();
+  const std::uint64_t first_ms = now_ms;
+  ahead_ms = -std::uint64_t{50};  // each message is stored 50 ms after it was accepted
+  for (int i = 0; i < 10; ++i) {
+    append({"s/a"});
+    wait(100'000);
+  }
+  level = 4;
+  for (const std::int64_t set_ms : {0, 500'000, -500'000}) {
+    for (Offset offset = 0; offset < 10; ++offset) {
+      const std::uint64_t shown_ms = first_ms + offset * 100'000 - 50;
+      const std::uint64_t node_ms = shown_ms - static_cast<std::uint64_t>(set_ms);
+      Scan::Options options{.filter = "s/#",
+                            .since_ms = node_ms,
+                            .until_ms = node_ms + 1,
+                            .wall = {set_ms},
+                            .backward = offset % 2 == 0};
+      BOOST_TEST((scan(options) == Offsets{offset}), offset << " after a step of " << set_ms);
+    }
+  }
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 /// A stream under random commands, and the list of all that it was given.
