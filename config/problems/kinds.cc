@@ -47,8 +47,8 @@ constexpr KindInfo kKinds[] = {
    "stored users are missing.",
    "Check that the disk of `node.data_dir` is mounted; `skald ctl verify FILE` shows what a backup "
    "has.",
-   "Stop the node, and mount its disk or restore a backup; if it is meant to be empty, run "
-   "`skald ctl confirm`."},
+   "Stop the node. Mount its disk, or empty its data directory and restore a backup. If it is "
+   "meant to be empty, run `skald ctl confirm` instead."},
   {Kind::salvage_unconfirmed, "salvage_unconfirmed", Severity::error, lasting(0),
    "the cluster",
    "Clients from other machines and stored tokens are refused, because rights may have changed.",

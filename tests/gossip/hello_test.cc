@@ -117,6 +117,13 @@ BOOST_AUTO_TEST_CASE(an_outdated_directory_is_refused_by_both_sides) {
   BOOST_TEST((judge_hello(witness, copy).kind == Verdict::Kind::refuse));
 }
 
+BOOST_AUTO_TEST_CASE(an_outdated_node_ends_for_its_original_but_not_for_itself) {
+  Hello outdated = started(1, 5);
+  outdated.counters.standing = Standing::outdated;
+  BOOST_TEST(judge_hello(outdated, started(2, 7)).must_end);
+  BOOST_TEST(!judge_hello(outdated, outdated).must_end);
+}
+
 BOOST_AUTO_TEST_CASE(only_a_node_that_is_otherwise_accepted_is_a_witness) {
   const Hello node = started(1, 5);
   Hello witness = hello(1);

@@ -216,5 +216,22 @@ def test_a_node_that_starts_in_1970_is_named_and_joins_once_its_clock_is_right()
             until(lambda: "clock_wrong" not in told(1, "problems"), "the problem ends", LONG)
 
 
+@slow
+@OWN
+def test_a_node_that_is_reset_to_a_copy_does_not_take_itself_for_its_original():
+    """It is among its own seeds, and may hear its own hello once it knows that it is outdated."""
+    with site("node1", "node2", "node3") as three:
+        three.start(1, 2, 3)
+        data, copy = three.data(3), three.data(3) + "-copy"
+        equal(three.nodes[3].stop(), 0, "exit code")
+        shutil.copytree(data, copy, ignore=shutil.ignore_patterns("ctl", "BALLAST"))
+        three.start(3)
+        three.apply()
+        equal(three.nodes[3].stop(), 0, "exit code")
+        shutil.rmtree(data)
+        shutil.move(copy, data)
+        three.start(3)
+
+
 if __name__ == "__main__":
     raise SystemExit(main(globals()))
