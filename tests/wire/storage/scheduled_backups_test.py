@@ -260,7 +260,10 @@ def test_a_single_node_founds_a_cluster_and_is_emptied_before_its_next_backup():
         until(lambda: notes.read_bytes() != alone, "the backups count as those of the cluster")
         nodes.kill(0)
         shutil.rmtree(nodes.data(0))
-        has_made(start(nodes.seeds, 1), 1)
+        start(nodes.seeds, 1)
+        nodes.wait()
+        ctl(nodes.data(0), "apply", "--yes", nodes.config(0))  # the next backup is due now
+        has_made(nodes.nodes[0], 1)
         check(not os.path.exists(f"{place}/unconfirmed"), "the data counts as missing")
 
 
