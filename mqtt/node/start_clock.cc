@@ -9,6 +9,9 @@
 namespace skald::node {
 namespace {
 
+/// A start with a long gap reports its clock once it has waited this long for the other nodes.
+constexpr std::uint64_t kAwaitWitnessUs = 10'000'000;
+
 std::int64_t ahead(std::uint64_t one, std::uint64_t other) {
   return static_cast<std::int64_t>(one - other);
 }
@@ -153,6 +156,11 @@ std::int64_t StartClock::look(Now now, bool have_stores_started, const Write& wr
   if (is_decided_) node_us = std::max(node_us, std::exchange(stamp_us_, 0));
   read(now.wall_ms, node_us / 1000);
   if (is_decided_) is_settled_ |= keep(write);
+  // Such a clock may be why no node answers: it has passed the end of the certificates.
+  if (first_look_us_ == 0) first_look_us_ = now.monotonic_us;
+  has_uncounted_gap_ |= !is_decided_ && !start_.is_trusted && stamp_us_ != 0 &&
+                        node_us / 1000 > stamp_us_ / 1000 + timing::kBelievedGapMs &&
+                        now.monotonic_us > first_look_us_ + kAwaitWitnessUs;
   return ahead(node_us, now.node_us);
 }
 

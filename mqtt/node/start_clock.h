@@ -104,6 +104,7 @@ class StartClock {
   bool is_settled() const { return is_settled_; }
   WallTime wall_time() const { return wall_; }
   /// True for a day after a start has left most of the time since the last run uncounted.
+  /// Also true while a start with such a gap has long waited for the other nodes.
   bool has_uncounted_gap() const { return has_uncounted_gap_; }
   /// True for that day, and while the wall clock is unset.
   bool is_in_doubt() const { return has_uncounted_gap_ || is_unset_; }
@@ -132,6 +133,7 @@ class StartClock {
   std::map<NodeId, std::int64_t> ahead_of_;  // the difference of each peer, in ms
   std::vector<NodeId> voters_;
   std::uint64_t stamp_us_ = 0;
+  std::uint64_t first_look_us_ = 0;  // by the monotonic clock
   WallTime wall_;
   std::vector<Notice> notices_;
   bool is_decided_ = false;

@@ -22,6 +22,9 @@ void add_service(const std::string& name, const Readings& now, Symptoms& to) {
   }
   if (state.clock_in_doubt && now.now.wall_ms < node::kClockIsSetMs) {
     to.add(Kind::clock_in_doubt, {}, name, "its clock has not been set");
+  } else if (state.has_uncounted_gap && !state.has_epoch()) {
+    to.add(Kind::clock_in_doubt, {}, name,
+           "its clock shows more than 30 days since its last run, and no other node confirms that");
   } else if (state.has_uncounted_gap) {
     to.add(Kind::clock_in_doubt, {}, name,
            "at a recent start, its clock showed more than 30 days since the run before; expiry "

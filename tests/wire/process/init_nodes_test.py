@@ -218,6 +218,22 @@ def test_a_node_that_starts_in_1970_is_named_and_joins_once_its_clock_is_right()
 
 @slow
 @OWN
+def test_a_node_whose_clock_is_beyond_its_certificates_names_the_clock():
+    with site("node1", "node2", "node3") as three:
+        clock = WallClock(str(three.place))
+        three.start(1, 2, 3)
+        equal(three.nodes[3].stop(), 0, "exit code")
+        clock.step(11 * 365 * 86_400)
+        with clock.in_force():
+            three.launch(3)
+        until(lambda: "no other node confirms" in
+              "".join(run("ctl", "--data", three.data(3), "problems")[1:]), "the problem", LONG)
+        clock.step(0)
+        three.wait(3)
+
+
+@slow
+@OWN
 def test_a_node_that_is_reset_to_a_copy_does_not_take_itself_for_its_original():
     """It is among its own seeds, and may hear its own hello once it knows that it is outdated."""
     with site("node1", "node2", "node3") as three:
