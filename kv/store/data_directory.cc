@@ -360,10 +360,10 @@ Result<StoredClock> DataDirectory::read_clock() {
 }
 
 Status DataDirectory::write_clock(const StoredClock& clock) {
-  return replace_file(files_, path_ + "/CLOCK",
-                      sealed(std::string(kClockWord) + " " + std::to_string(clock.ahead_ms) + " " +
-                             std::to_string(clock.doubt_until_ms) + " " +
-                             std::to_string(clock.lag_ms) + "\n"));
+  return replace_file(
+      files_, path_ + "/CLOCK",
+      sealed(std::string(kClockWord) + " " + std::to_string(clock.ahead_ms) + " " +
+             std::to_string(clock.doubt_until_ms) + " " + std::to_string(clock.lag_ms) + "\n"));
 }
 
 Status DataDirectory::begin_founding(ClusterId cluster) {

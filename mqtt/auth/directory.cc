@@ -408,9 +408,8 @@ bool Directory::is_stale(const Identity& identity, bool loopback) const {
   const Account* account = by_user(identity.tenant, identity.user);
   if (account != nullptr) return account->identity->credential != identity.credential;
   const std::optional<StoredUser> user = stored_user(identity.tenant, identity.user);
-  return !user ||
-         (credential_of(user->credential()) != identity.credential &&
-          !valid_until_ms(identity, {}));
+  return !user || (credential_of(user->credential()) != identity.credential &&
+                   !valid_until_ms(identity, {}));
 }
 
 bool Directory::restricts() const {

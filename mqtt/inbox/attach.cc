@@ -179,10 +179,21 @@ void StateMachine::run(Work& work, const Detach& detach_it) {
   const Found found = find(detach_it.name);
   if (found.result != Result::done) return refuse(work, found.result);
   Session* session = found.session;
-  if (session == nullptr || session->incarnation != detach_it.incarnation || !session->online()) {
+  if (session == nullptr || session->incarnation != detach_it.incarnation)
     return refuse(work, Result::fenced);
-  }
+  const bool amends =
+      session->drained && detach_it.why != Detach::Why::drain && work.context.level >= 4;
+  if (!session->online() && !amends) return refuse(work, Result::fenced);
   if (!has_numbers(work)) return refuse(work, Result::invalid);
+  if (!session->online()) {  // the client's DISCONNECT has crossed that of its node
+    const std::uint64_t end_us = session->inbox != nullptr ? session->inbox->end_due_us : 0;
+    const std::uint64_t delay_s = std::min(session->will_delay_s, session->expiry_s);
+    session->drained = false;
+    if (detach_it.why == Detach::Why::clean) session->will = {};
+    const std::uint64_t will_us = work.context.stamp_us + delay_s * 1'000'000;
+    table_.set_deadlines(*session, session->will ? will_us : 0, end_us);
+    return void(settle(work, *session));
+  }
   if (detach_it.expiry_s) session->expiry_s = *detach_it.expiry_s;
   const bool is_discarded = session->origin && detach_it.reason == EndReason::takenover &&
                             session->reason == EndReason::discarded;

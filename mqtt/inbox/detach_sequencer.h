@@ -38,6 +38,14 @@ class DetachSequencer {
     if (found != leaving_.end()) found->second.detach.why = Detach::Why::clean;
   }
 
+  /// Replaces the Why::drain of a Detach that is still held back. False if none is.
+  bool amend(std::uint64_t session, Detach::Why why) {
+    if (waiting(session) == nullptr) return false;
+    Detach::Why& held = leaving_.at(session).detach.why;
+    if (held == Detach::Why::drain) held = why;
+    return true;
+  }
+
   /// Call when the new connection `owner` wants the session, or has taken it. Set `connected` if
   /// the old connection is still open, so that leave() is yet to be called.
   Next evict(std::uint64_t session, const Owner& owner, bool connected);

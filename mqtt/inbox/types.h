@@ -125,6 +125,7 @@ struct Attach {
 
 /// The connection is over. With expiry 0 the session ends too. If the node has sent the client away
 /// (EndReason::server_shutting_down) without Why::drain, a Settled follows once the will is out.
+/// From level 4 on, a second Detach can replace the Why::drain of the first.
 struct Detach {
   enum class Why : std::uint8_t {
     clean,   // DISCONNECT 0x00: no will

@@ -21,7 +21,7 @@ namespace skald::node {
   X(903, LowerMedian, "a cold start takes the lower median of the voters' clocks", "P17")     \
   X(904, NoGapFromUnset, "a gap from the stamp of an unset clock counts as nothing", "P17")   \
   X(905, NoGapFromBehind, "so does one from a clock that was over 30 days behind", "P17")     \
-  X(906, RestOfGapStored, "the rest of a gap joins the stored difference", "P17")    \
+  X(906, RestOfGapStored, "the rest of a gap joins the stored difference", "P17")             \
   X(909, LagBindsVoters, "a gap that did not count binds a voter that missed the run", "P17")
 
 SKALD_MAKE_GUARDS(SKALD_NODE_GUARDS)

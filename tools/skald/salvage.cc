@@ -89,10 +89,10 @@ Status salvage_and_report(const SalvageArguments& arguments) {
   const std::string file = config::escaped(arguments.file);
   const auto folder = std::filesystem::weakly_canonical(arguments.directory, ignored);
   // The node of an outdated folder serves in its cluster again, which a restore would leave.
-  const std::string next = folder.filename() == "outdated"
-                               ? "to look into it, start a separate node"
-                               : "move " + config::escaped(arguments.directory) +
-                                     " away, and start the node once";
+  const std::string next =
+      folder.filename() == "outdated"
+          ? "to look into it, start a separate node"
+          : "move " + config::escaped(arguments.directory) + " away, and start the node once";
   const std::string text = text_of(*losses) + file + ": " + std::to_string(saved->sessions) +
                            " sessions, " + std::to_string(saved->retained) +
                            " retained messages, " + std::to_string(target.bytes()) +

@@ -27,8 +27,8 @@ struct Accounts {
   std::uint64_t now_ms = 0;  ///< node time
   WallTime wall{};
   std::uint32_t level = kOldestLevel;  ///< the cluster's level
-  std::string tenant{};  ///< the only tenant that the requester may see and change; empty: all
-  RandomBits random{};   ///< for new secrets
+  std::string tenant{};       ///< the only tenant that the requester may see and change; empty: all
+  RandomBits random{};        ///< for new secrets
   bool doubts_clock = false;  ///< the wall clock may be wrong, so no end is stored by it
 };
 

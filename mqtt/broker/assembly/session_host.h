@@ -34,6 +34,9 @@ class SessionHost final : public ConnectionHost {
   void forget_detach(const Connection& connection) override {
     parts_.departures.forget(connection.session_id);
   }
+  void disconnected_late(const Connection& connection, bool is_clean) override {
+    parts_.departures.disconnected_late(connection, is_clean);
+  }
   void session_over(Connection& connection) override;
 
  private:

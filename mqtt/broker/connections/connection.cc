@@ -88,7 +88,7 @@ Connection::Space Connection::space() {
 void Connection::received(std::size_t n) {
   // Lingering: further input is thrown away, so that closing does not reset the connection before
   // the client has read our last packet.
-  if (phase_ != Phase::open) return;
+  if (phase_ != Phase::open) return find_disconnect({connections().read_buffer(), n});
   if (n == 0) return;
   session_.counters().bytes_received += n;
   session_.bytes_arrived(n, loop().now_ms);
@@ -450,6 +450,8 @@ void Connection::linger() {
     if (waits) host_.await_detach(*this);
     forget_question();
     host_.session_over(*this);
+    awaits_disconnect_ = waits && may_cancel_will();
+    find_disconnect({});
     const std::uint64_t commit_ms =
         timing::kAwaitCommitsUs / 1000 * loop().node.options.cluster.time_scale;
     connections().wheel().add(*this, loop().now_ms + (waits ? commit_ms : kLingerMs));
@@ -467,6 +469,26 @@ void Connection::linger() {
   } else {
     transport_.end_output();
   }
+}
+
+/// The will of a client that is sent away waits for its return. But the client may have sent a
+/// DISCONNECT before it heard of that, to cancel the will or to ask for it [MQTT-3.1.2-10].
+void Connection::find_disconnect(std::string_view more) {
+  if (!awaits_disconnect_) return;
+  std::string_view rest = input_.append(more);
+  codec::FrameResult found;
+  while ((found = codec::next_frame(rest, kAsideMax)).status == codec::FrameStatus::complete &&
+         found.frame.type() != codec::PacketType::disconnect)
+    rest.remove_prefix(found.frame.bytes.size());
+  if (found.status == codec::FrameStatus::complete) {
+    const auto decoded = codec::decode_control(found.frame, session_.version());
+    if (const auto* packet = std::get_if<codec::ControlPacket>(&decoded)) {
+      host_.disconnected_late(
+          *this, std::get<codec::Disconnect>(*packet).reason == codec::ReasonCode::success);
+    }
+  }
+  awaits_disconnect_ = found.status == codec::FrameStatus::need_more;
+  input_.erase(0, input_.size() - rest.size());
 }
 
 void Connection::say_goodbye() {

@@ -206,6 +206,7 @@ class Connection : public LoopClient, public TimingWheel::Timer {
   void serve_waiting();
   ClientTransport::Written write_some(std::uint64_t rate);
   void linger();
+  void find_disconnect(std::string_view more);
 
   LoopState& loop() const { return host_.parts.loop; }
   Connections& connections() const { return host_.parts.connections; }
@@ -227,6 +228,8 @@ class Connection : public LoopClient, public TimingWheel::Timer {
   bool postponed_ : 1 = false;
   // True if the client has used up its OutBoundBandWidth. Writing pauses until rested() resumes it.
   bool sent_enough_ : 1 = false;
+  // True after the node has sent the client away, while its DISCONNECT may still come.
+  bool awaits_disconnect_ : 1 = false;
   bool kept_out_ : 1 = false;        // refused for now: CONNECT is retried when the timer fires
   bool ended_early_ : 1 = false;     // the client has closed while its input still waits
   bool awaits_rights_ : 1 = false;   // CONNECT or the next packet waits for the HTTP service

@@ -54,6 +54,8 @@ class ConnectionHost {
   /// Calls Connection::say_goodbye() after that, unless forget_detach() comes first.
   virtual void await_detach(Connection& connection) = 0;
   virtual void forget_detach(const Connection& connection) = 0;
+  /// See Departures::disconnected_late().
+  virtual void disconnected_late(const Connection& connection, bool is_clean) = 0;
   /// Unregisters an ended session and its subscriptions, and logs the end. The socket may linger.
   virtual void session_over(Connection& connection) = 0;
 

@@ -35,6 +35,18 @@ void Departures::await_detach(Connection& connection) {
       .will = !connection.may_cancel_will() && SKALD_GUARD(Guard::kGoodbyeAfterWill)};
 }
 
+void Departures::disconnected_late(const Connection& connection, bool is_clean) {
+  const auto why = is_clean ? inbox::Detach::Why::clean : inbox::Detach::Why::broken;
+  if (sequencer_.amend(connection.session_id, why) || loop_.node.shared.level() < 4) return;
+  const session::Session& session = connection.session();
+  inbox::Detach detach;
+  detach.name = {connection.identity()->tenant, session.client_id()};
+  detach.incarnation = connection.incarnation;
+  detach.why = why;
+  if (session.persistent()) detach.sent_up_to = session.sent_up_to();
+  inbox_.submit(std::move(detach));
+}
+
 void Departures::settled(std::uint64_t session) { stop_awaiting(session, &Awaiting::will); }
 
 void Departures::stop_awaiting(std::uint64_t session, bool Awaiting::*what) {

@@ -55,6 +55,8 @@ class Departures {
   /// Calls Connection::say_goodbye() when the connection's Detach is committed, and its will is
   /// either published or waits for its return. forget() cancels that.
   void await_detach(Connection& connection);
+  /// Lets a DISCONNECT decide about the will, although the node had sent the client away before.
+  void disconnected_late(const Connection& connection, bool is_clean);
   /// Call this when inbox::Settled arrives.
   void settled(std::uint64_t session);
   void forget(std::uint64_t session) { awaiting_.erase(session); }

@@ -53,8 +53,8 @@ void change_clock(const std::string& command, MqttNode& node, const std::string&
 }  // namespace
 
 bool Nodes::knows(std::string_view command) {
-  constexpr std::string_view kAll[] = {"start", "add",      "stop",    "kill",  "freeze",
-                                       "cut",   "heal",     "clock",   "drift", "uptime",
+  constexpr std::string_view kAll[] = {"start", "add",      "stop",     "kill",  "freeze",
+                                       "cut",   "heal",     "clock",    "drift", "uptime",
                                        "disk",  "snapshot", "rollback", "clone"};
   return std::ranges::count(kAll, command) > 0;
 }

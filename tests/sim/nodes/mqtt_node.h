@@ -156,7 +156,7 @@ struct MqttCluster {
   /// The work of threads that block. run_until() runs one at a time, outside of any event.
   std::deque<std::function<void()>> threads;
   std::vector<std::unique_ptr<MqttNode>> nodes;  // node n is at index n - 1
-  std::vector<std::string> seeds;  // seed addresses, which are the same for every node
+  std::vector<std::string> seeds;   // seed addresses, which are the same for every node
   std::uint64_t first_process = 0;  // tells the processes of twin clusters apart
 
  private:
