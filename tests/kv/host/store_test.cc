@@ -47,6 +47,7 @@ struct Shell : Environment, Application {
   std::shared_ptr<Replica> make_replica(std::shared_ptr<range::Range> range) override {
     return std::make_shared<Plain>(std::move(range));
   }
+  bool has_time() const override { return true; }
   std::uint64_t now_us() const override { return clock_us; }
   std::uint64_t wall_us() const override { return clock_us; }
   std::uint64_t silent_us(NodeId) const override { return 0; }

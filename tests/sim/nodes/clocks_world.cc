@@ -176,7 +176,7 @@ class ClocksWorld {
 
   /// Or it stays away during the next faults.
   void restart_one() {
-    if (absent_ != nullptr) return start(*std::exchange(absent_, nullptr));
+    if (absent_ != nullptr) return bring_back();
     MqttNode& node = random_.one_in(2) ? odd_ : any_node();
     end({&node});
     if (&node == &odd_) set_wall_clock();
@@ -250,6 +250,18 @@ class ClocksWorld {
     shop_.expect(is_done(), "P17", otherwise);
   }
 
+  /// Without this voter, a problem has rightly named two nodes. It outlasts its symptom a while.
+  void bring_back() {
+    start(*std::exchange(absent_, nullptr));
+    await("a problem still names two clocks, though a third one decides", [this] {
+      return std::ranges::none_of(running(), [](const MqttNode* one) {
+        return one->is_up() && std::ranges::any_of(clock_problems(*one), [](const auto& problem) {
+                 return problem.key.subject.find(" and ") != std::string::npos;
+               });
+      });
+    });
+  }
+
   void come_to_rest() {
     // A node may take seconds to notice that it has lost its liveness epoch.
     for (const Micros time : {is_alone() ? kSecond : 5 * kSecond, 2 * kSecond}) {
@@ -280,7 +292,7 @@ class ClocksWorld {
 
   void check_odd_node_is_named() {
     if (is_alone() || std::abs(error_of(odd_)) < std::int64_t(kMinute)) return;
-    if (absent_ != nullptr) start(*std::exchange(absent_, nullptr));
+    if (absent_ != nullptr) bring_back();
     for (const MqttNode* one : nodes_) {
       await(one->address + " does not name the clock of " + odd_.address, [&] {
         return std::ranges::any_of(clock_problems(*one), [this](const problem::Problem& problem) {
