@@ -63,6 +63,7 @@ class Member {
     state_.seed = number * 1000;
     state_.connections = std::vector<std::atomic<std::uint64_t>>(1);
     state_.network = &network_;
+    state_.clock.settle();
     control_.start();
     landscape::Introduction says;
     says.node = state_.epoch.node;

@@ -223,9 +223,14 @@ void Model::run(const Attach& attach) {
 
 void Model::run(const Detach& detach) {
   const auto found = sessions_.find(detach.name);
-  if (found == sessions_.end() || found->second.incarnation != detach.incarnation ||
-      !found->second.owner) {
+  if (found == sessions_.end() || found->second.incarnation != detach.incarnation)
     return list(Result::fenced);
+  if (One& one = found->second; !one.owner) {
+    if (!one.drained || detach.why == Detach::Why::drain) return list(Result::fenced);
+    one.drained = false;
+    if (detach.why == Detach::Why::clean) one.will.reset();
+    if (one.will) one.will_us = now_us_ + std::min(one.will->delay_s, one.expiry_s) * kSecond;
+    return fall_due(detach.name);
   }
   if (detach.expiry_s) found->second.expiry_s = *detach.expiry_s;
   leave(detach.name, detach.why, now_us_, detach.sent_up_to);
