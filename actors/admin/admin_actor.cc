@@ -86,14 +86,14 @@ Handlers AdminActor::make_handlers() {
 
 void AdminActor::input(const std::function<void()>& what) {
   enter();
+  // The network is created after this actor.
+  if (node_.state().has_stores() && !std::exchange(listens_, true) && node_.network != nullptr)
+    node_.network->listen(Port::admin, caf::actor_cast<caf::actor>(ctrl()));
   what();
   carry_out();
 }
 
 void AdminActor::tick() {
-  // The network is created after this actor.
-  if (node_.state().has_stores() && !std::exchange(listens_, true) && node_.network != nullptr)
-    node_.network->listen(Port::admin, caf::actor_cast<caf::actor>(ctrl()));
   if (socket_) socket_->tick();
   backups_->tick();
   jobs_->tick();
