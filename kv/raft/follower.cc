@@ -10,6 +10,21 @@ namespace {
 
 constexpr std::size_t kTermStartsMax = 32;
 
+/// The first index above `matched` at which `log` has other bytes under the same term; 0 if none is
+/// shown. Only voters that were rolled back use a term twice. The entry in `log` may have been
+/// committed the first time, even if this replica has not heard of that.
+Index first_rewritten(const Log& log, Index matched, const Append& append) {
+  const auto bytes = [](const Entry& one) { return one.data ? std::string_view(*one.data) : ""; };
+  for (const Entry& entry : append.entries) {
+    if (entry.index <= matched || !log.matches(entry.index, entry.term)) continue;
+    const Fetch ours = log.entries(entry.index, entry.index + 1, 0);
+    if (ours.status == Fetch::Status::kOk && bytes(ours.entries.front()) != bytes(entry) &&
+        SKALD_GUARD(Guard::kCommitsCompared))
+      return entry.index;
+  }
+  return 0;
+}
+
 }  // namespace
 
 /// Called for each message from this term's leader. Returns false if this replica leads the term
@@ -54,18 +69,12 @@ bool Raft::contradicts_commit(Index index, Term term) const {
 }
 
 /// The first index at which the leader lacks an entry that we have committed; 0 if none is shown.
-/// Voters that were rolled back may use a term twice, so the contents count, too.
 Index Raft::first_contradiction(const Append& append) const {
   if (contradicts_commit(append.prev_index, append.prev_term))
     return std::min(append.prev_index, commit_);
-  const auto bytes = [](const Entry& one) { return one.data ? std::string_view(*one.data) : ""; };
   for (const Entry& entry : append.entries) {
     if (entry.index > commit_) break;
     if (contradicts_commit(entry.index, entry.term)) return entry.index;
-    const Fetch ours = log_.entries(entry.index, entry.index + 1, 0);
-    if (ours.status == Fetch::Status::kOk && bytes(ours.entries.front()) != bytes(entry) &&
-        SKALD_GUARD(Guard::kCommitsCompared))
-      return entry.index;
   }
   return 0;
 }
@@ -84,6 +93,8 @@ void Raft::on_append(const Message& message, const Append& append) {
     return;
   }
   if (!follow(message.from)) return;
+  if (const Index at = needs_snapshot_ ? 0 : first_rewritten(log_, matched_, append))
+    return stop_ahead(message.from, at);
   if (const Index at = matched_ < commit_ && !needs_snapshot_ ? first_contradiction(append) : 0) {
     // A crash may have cost us a term in which we applied entries. Until the leaders of earlier
     // terms have stepped down, only an entry that the leader has committed is proof.
@@ -98,10 +109,10 @@ void Raft::on_append(const Message& message, const Append& append) {
                                              .needs_snapshot = true});
   }
   if (append.prev_index < commit_) {
-    // The append starts below our commit index. Ack only as far as it has been compared, unless the
-    // leader has written the rest itself.
-    const bool is_own = append.prev_term == message.term || !SKALD_GUARD(Guard::kCommitsCompared);
-    const Index compared = is_own ? commit_ : append.prev_index + append.entries.size();
+    // The append starts below our commit index. Ack only as far as it has been compared. That
+    // holds for entries of the leader's term, too, because a term may have been used before.
+    const Index compared =
+        SKALD_GUARD(Guard::kCommitsCompared) ? append.prev_index + append.entries.size() : commit_;
     matched_ = std::max(matched_, std::min(compared, commit_));
     ack_owed_ = true;
     return;
@@ -199,7 +210,7 @@ void Raft::on_install_snapshot(const Message& message, const InstallSnapshot& in
   ack_owed_ = true;
   const bool has_state = !std::exchange(needs_snapshot_, false);
   if (has_state && meta.index <= commit_ && SKALD_GUARD(Guard::kOldSnapshotIgnored)) {
-    matched_ = std::max(matched_, meta.term == message.term ? commit_ : meta.index);
+    matched_ = std::max(matched_, meta.index);
     return;
   }
   matched_ = std::max(matched_, meta.index);
