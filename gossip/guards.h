@@ -18,6 +18,7 @@ namespace skald::gossip {
   X(916, NeverBelowStamp, "node time is never far below the newest stamp", "P17")               \
   X(917, LongJumpCut, "a jump of over 30 days without a witness counts as one day", "P17")      \
   X(918, OddWallNotShown, "a node with the odd wall clock shows the others' time", "P17")       \
+  X(919, SplitVerdictWaits, "one slow clock does not decide how long a pause was", "P17")       \
   X(931, MutualIsNoWitness, "two nodes that outdate each other both go on", "P17")              \
   X(932, RefusedIsNoWitness, "a node that is refused for another reason stops none", "P17")     \
   X(933, TwinIsNoWitness, "the clone of a connected node stops none", "P17")                    \

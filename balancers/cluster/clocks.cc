@@ -23,6 +23,9 @@ constexpr std::uint32_t kLevelOfClocks = 4;
 constexpr std::int64_t kOddUs = 5'000'000;
 /// A jump that did not count is a symptom for this long.
 constexpr std::uint64_t kTellOfJumpUs = 60'000'000;
+/// After a jump, voters that may change the verdict get this long. The rest of the node's wait is
+/// for the verdict without them.
+constexpr std::uint64_t kAwaitAllUs = timing::kAwaitVerdictUs / 2;
 constexpr std::uint64_t kToleranceUs = timing::kMaxClockDifferenceMs * 1000;
 
 struct ClockMessage {
@@ -51,7 +54,7 @@ void Clocks::tick() {
     odd_wall_ = odd_time_ = {};
     if (own.held_us > 0)
       ready_.steering.correction = {own.steps, minus(own.held_us, 0), true, true};
-  } else if (!answers_.empty() && has_majority()) {
+  } else if (can_judge(own)) {
     judge(own);  // without the voters that are slow to answer
   } else if (states_.environment.now_us() >= ask_us_) {
     ask(own);
@@ -88,6 +91,7 @@ TimeReading Clocks::read() {
   if (std::exchange(steps_, own.steps) != own.steps) {
     answers_.clear();
     ask_us_ = forget_us_ = 0;
+    await_all_us_ = states_.environment.now_us() + kAwaitAllUs;
   }
   return own;
 }
@@ -102,7 +106,7 @@ void Clocks::ask(const TimeReading& own) {
         voter, kClockFormat.encode(kNoLevel, ClockMessage{own.now_us, own.steps}));
     ++asked_;
   }
-  const bool is_urgent = asked_ == 0 || (own.held_us > 0 && forget_us_ == 0);
+  const bool is_urgent = asked_ == 0 || awaits_verdict(own);
   ask_us_ = states_.environment.now_us() + (is_urgent ? 0 : timing::kCompareAgainUs);
 }
 
@@ -119,27 +123,42 @@ Status Clocks::hear(NodeId from, std::string_view frame) {
     answers_[from] = {minus(says.now_us, own.now_us),
                       minus(says.now_us, is_bounded ? says.asked_us : own.now_us),
                       minus(says.held_us, 0), minus(says.wall_ms * 1000, own.now_us)};
-    const bool is_awaited = own.held_us > 0 && forget_us_ == 0;
-    if (has_majority() && (answers_.size() >= asked_ || is_awaited)) judge(own);
+    if (can_judge(own) && (answers_.size() >= asked_ || awaits_verdict(own))) judge(own);
   }
   return {};
 }
 
+/// A node acts on the first verdict about a jump. If the missing voters then raised the median,
+/// node time would step forwards, and all that the node has stamped meanwhile would end early.
+bool Clocks::can_judge(const TimeReading& own) const {
+  if (answers_.empty() || answers_.size() + (votes_ ? 1 : 0) < majority_) return false;
+  if (!awaits_verdict(own) || states_.environment.now_us() >= await_all_us_) return true;
+  std::vector<std::int64_t> all = times_of(own, &Answer::at_least_us);
+  const std::int64_t median_us = lower_median_of(all);
+  all.insert(all.end(), others_.size() - answers_.size(), INT64_MAX);
+  return lower_median_of(all) <= median_us + minus(kToleranceUs, 0) ||
+         !SKALD_GUARD(gossip::Guard::kSplitVerdictWaits);
+}
+
 /// Each voter counts with the jumps that it holds back, so a jump that a majority shares counts.
-void Clocks::judge(const TimeReading& own) {
+std::vector<std::int64_t> Clocks::times_of(const TimeReading& own,
+                                           std::int64_t Answer::*bound) const {
   const std::int64_t shares = SKALD_GUARD(gossip::Guard::kSharedJumpCounts) ? 1 : 0;
-  std::vector<std::int64_t> at_least, at_most;
-  if (votes_) at_least = at_most = {shares * minus(own.held_us, 0)};
-  for (const auto& [voter, answer] : answers_) {
-    at_least.push_back(answer.at_least_us + shares * answer.held_us);
-    at_most.push_back(answer.at_most_us + shares * answer.held_us);
-  }
-  std::int64_t by_us =
-      std::max(lower_median_of(at_least), std::min<std::int64_t>(lower_median_of(at_most), 0));
+  std::vector<std::int64_t> all;
+  if (votes_) all.push_back(shares * minus(own.held_us, 0));
+  for (const auto& [voter, answer] : answers_)
+    all.push_back(answer.*bound + shares * answer.held_us);
+  return all;
+}
+
+void Clocks::judge(const TimeReading& own) {
+  const std::int64_t at_least_us = lower_median_of(times_of(own, &Answer::at_least_us));
+  const std::int64_t at_most_us = lower_median_of(times_of(own, &Answer::at_most_us));
+  std::int64_t by_us = std::max(at_least_us, std::min<std::int64_t>(at_most_us, 0));
   if (!SKALD_GUARD(gossip::Guard::kMedianFollowed) && own.held_us == 0) by_us = 0;
 
   const std::uint64_t now_us = states_.environment.now_us();
-  if (own.held_us > 0 && forget_us_ == 0) forget_us_ = now_us + timing::kShareJumpUs;
+  if (awaits_verdict(own)) forget_us_ = now_us + timing::kShareJumpUs;
   const bool forgets = own.held_us > 0 && now_us >= forget_us_ && by_us <= minus(kToleranceUs, 0);
   if (forgets) {
     forgotten_us_ = own.held_us;

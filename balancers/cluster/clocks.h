@@ -46,10 +46,15 @@ class Clocks {
   void find_voters();
   gossip::TimeReading read();
   void ask(const gossip::TimeReading& own);
+  bool can_judge(const gossip::TimeReading& own) const;
+  std::vector<std::int64_t> times_of(const gossip::TimeReading& own,
+                                     std::int64_t Answer::*bound) const;
   void judge(const gossip::TimeReading& own);
   void judge_oddities(const gossip::TimeReading& own);
   Oddity oddity_among(const std::map<NodeId, std::int64_t>& ahead_us, std::int64_t own_us) const;
-  bool has_majority() const { return answers_.size() + (votes_ ? 1 : 0) >= majority_; }
+  bool awaits_verdict(const gossip::TimeReading& own) const {
+    return own.held_us > 0 && forget_us_ == 0;
+  }
 
   const NodeStates& states_;
   Ready& ready_;
@@ -64,6 +69,8 @@ class Clocks {
   std::uint64_t steps_ = 0;      // of node time, at the last reading
   std::int64_t wall_us_ = 0;     // how far the wall clock was ahead of node time then
   std::uint64_t forget_us_ = 0;  // when a held jump is forgotten; 0: it has had no verdict
+
+  std::uint64_t await_all_us_ = 0;  // from then on, any majority judges a jump
 
   Oddity odd_wall_;
   Oddity odd_time_;

@@ -71,6 +71,22 @@ SKALD_MQTT_CASE(a_jump_that_a_majority_shares_counts, 913) {
   return world.expect_ahead(3'600'000);
 }
 
+/// Node 2 hears the slow node first. What it stamped by that time would end 32 s early.
+SKALD_MQTT_CASE(a_slow_clock_does_not_shorten_a_pause_of_all, 919) {
+  SteeredWorld world(broker::kThree);
+  constexpr Micros kPause = 3600 * kSecond;
+  world.at(1).machine_clock().drift(-9000);
+  for (const std::size_t number : {1U, 2U}) world.at(number).pause(kPause);
+  world.at(3).pause(kPause + 400 * kMillisecond);
+  world.pass(kPause);
+  for (int ms = 0; ms < 3000; ++ms, world.pass(kMillisecond)) {
+    const std::int64_t ahead_ms = world.ahead_ms(world.at(2));
+    if (ahead_ms < -500 && ahead_ms > -60'000)
+      return {"P17", "a node goes on with the pause that the slow clock has measured"};
+  }
+  return world.expect_ahead(0);
+}
+
 /// The fast node stamps all the time, and the others must not follow it.
 SKALD_MQTT_CASE(drifting_clocks_follow_the_median, 914) {
   SteeredWorld world(broker::kThree);
