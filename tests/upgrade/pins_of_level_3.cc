@@ -139,7 +139,8 @@ struct PinnedGossip {
   PinnedGossip& gossip() { return *this; }
   PinnedGossip& states() { return *this; }
   void set(std::string_view key, std::string_view value) {
-    if (key != "watch.refuted") pin(std::string(key), value);  // 1.2.0 does not read that one
+    // Release 1.2.0 does not read these.
+    if (key != "watch.refuted" && key != "watch.devices") pin(std::string(key), value);
   }
   std::map<NodeId, std::string_view> live_entries(std::string_view) { return {}; }
 };

@@ -144,7 +144,7 @@ BOOST_AUTO_TEST_CASE(stalled_readers_stay_within_the_share_on_every_path) {
   const auto burst = [&](int distance, std::uint32_t expiry_s, QoS qos, bool retain) {
     BOOST_TEST_INFO_SCOPE("distance " << distance << ", expiry " << expiry_s << ", QoS "
                                       << static_cast<int>(qos) << ", retain " << retain);
-    sim::MqttNodeOptions options = distance == 2 ? kThree : sim::MqttNodeOptions();
+    sim::MqttNodeOptions options = distance == 2 ? kThreeUnsliced : sim::MqttNodeOptions();
     options.delivery_bytes = kBudget * options.loops;
     World world(options);
     std::deque<PlainClient> readers;

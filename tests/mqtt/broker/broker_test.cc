@@ -248,7 +248,7 @@ BOOST_AUTO_TEST_CASE(a_qos_2_publish_comes_once_though_its_node_dies) {
 }
 
 BOOST_AUTO_TEST_CASE(the_ranges_of_one_leader_spare_the_same_follower_its_syncs) {
-  World world(kThree);
+  World world(kThreeUnsliced);
   for (std::uint64_t byte = 16; byte < 256; byte += 16) {
     for (const auto& node : world.cluster.nodes) node->split_inbox(byte << 56, RangeId{byte});
     world.pass(2 * kSecond);

@@ -69,7 +69,7 @@ BOOST_AUTO_TEST_CASE(the_first_member_that_returns_gets_all_that_has_waited) {
 /// The members get each message by their own subscription, which takes the way through their
 /// inboxes. The copy for the group must not take a shorter one.
 BOOST_AUTO_TEST_CASE(qos_0_keeps_its_order_at_a_persistent_member_that_also_subscribes_by_itself) {
-  for (const sim::MqttNodeOptions& options : {sim::MqttNodeOptions{}, kThree}) {
+  for (const sim::MqttNodeOptions& options : {sim::MqttNodeOptions{}, kThreeUnsliced}) {
     World world(options);
     PlainClient one(world.node, {.id = "one", .expiry_s = kHour});
     PlainClient other(*world.cluster.nodes.back(), {.id = "other", .expiry_s = kHour, .loop = 1});

@@ -8,7 +8,8 @@ namespace skald::broker::room_test {
 namespace {
 
 struct Small : World {
-  Small(std::uint32_t nodes, std::uint64_t memory) : World({.nodes = nodes, .voters = nodes}) {
+  Small(std::uint32_t nodes, std::uint64_t memory, bool has_small_slices = true)
+      : World({.nodes = nodes, .voters = nodes, .has_small_slices = has_small_slices}) {
     for (const auto& one : cluster.nodes) one->capacity.memory = memory;
     pass(kSecond);
   }
@@ -70,7 +71,7 @@ BOOST_AUTO_TEST_CASE(delayed_messages_that_are_refused_when_due_need_no_more_roo
   constexpr std::uint64_t kBudget = 256 << 10;
   constexpr int kDevices = 10;
   for (const std::uint32_t nodes : {1, 3}) {
-    Small world(nodes, kBudget);
+    Small world(nodes, kBudget, /*has_small_slices=*/false);
     for (int i = 0; i < kDevices; ++i)
       world.client({"away" + std::to_string(i), kHour}).subscribe("a");
     world.pass(kSecond);

@@ -23,6 +23,8 @@ using sim::MqttSession;
 
 inline constexpr std::uint32_t kHour = 3600;
 inline const sim::MqttNodeOptions kThree{.nodes = 3, .voters = 3};
+inline const sim::MqttNodeOptions kThreeUnsliced{
+    .nodes = 3, .voters = 3, .has_small_slices = false};
 
 struct World {
   /// The seed decides which loop each client connects to.

@@ -438,8 +438,9 @@ void MqttNode::create_loops() {
   // The broker delivers to a large number of persistent subscribers in batches ("slices"). On half
   // of the nodes, lower the thresholds so that a few subscribers are enough to exercise that code.
   const auto fleet =
-      seed % 2 == 0 ? dispatch::FleetOptions{}
-                    : dispatch::FleetOptions{.above = 1 + seed / 2 % 3, .slice = 1 + seed / 6 % 3};
+      seed % 2 == 0 || !options_.has_small_slices
+          ? dispatch::FleetOptions{}
+          : dispatch::FleetOptions{.above = 1 + seed / 2 % 3, .slice = 1 + seed / 6 % 3};
   keeper_ = std::make_unique<broker::RouteKeeper>(epoch_, store(StoreKind::dist).started()->ranges);
   for (std::uint16_t index = 0; index < options_.loops; ++index) {
     loops_.push_back(std::make_unique<Loop>(*this));

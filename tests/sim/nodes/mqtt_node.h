@@ -101,6 +101,8 @@ struct MqttNodeOptions {
   std::uint64_t connections_max = UINT64_MAX;
   /// Nodes answer operators, obey their records, list problems and write the journal.
   bool has_admin = false;
+  /// Half of the nodes serve even a few persistent subscribers in slices (dispatch::FleetOptions).
+  bool has_small_slices = true;
 
   void set_voter_count(std::uint32_t count) {
     for (auto* store : {&config.dist_store, &config.inbox_store, &config.retain_store}) {

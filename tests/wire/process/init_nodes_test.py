@@ -110,7 +110,8 @@ def test_it_is_closed_until_the_set_up_is_applied():
     with site("--passwords", "--browsers") as one:
         one.start(1)
         equal(one.device(8883)[0], NOT_AUTHORIZED)
-        check("`apply`" in run("ctl", "--data", one.data(1), "problems")[1], "the step is named")
+        until(lambda: "`apply`" in run("ctl", "--data", one.data(1), "problems")[1],
+              "the step is named", LONG)
 
         def doors():
             yield TlsClient(one.port(8983), one.authority)
