@@ -19,7 +19,7 @@ COMPLETIONS = {
 
 def check_page(text):
     for words in (".TH SKALD 1", "skald ctl level", "skald ctl user add", r"\-\-keep\-alive",
-                  "raising it cannot be undone", "restore\n\\&check the"):
+                  "raising it cannot be undone", "trust\\-clock\n\\&check the"):
         check(words in text, f"the manual page lacks {words}")
 
 

@@ -10,8 +10,8 @@ import time
 import types
 
 from tests.docs.page import blocks
-from tests.wire.clocks import WallClock
-from tests.wire.harness import OWN, folder, have, main, slow
+from tests.wire.clocks import WallClock, wrong_clock
+from tests.wire.harness import OWN, folder, have, main, preloaded, slow
 from tests.wire.listeners.transports import TlsClient, WebClient
 from tests.wire.messages import acked
 from tools.testbed import (LONG, ROOT, Endpoint, Node, Server, ask, check, ctl, equal, free_ports,
@@ -221,16 +221,18 @@ def test_a_node_that_starts_in_1970_is_named_and_joins_once_its_clock_is_right()
 @OWN
 def test_a_node_whose_clock_is_beyond_its_certificates_names_the_clock():
     with site("node1", "node2", "node3") as three:
-        clock = WallClock(str(three.place))
         three.start(1, 2, 3)
+        three.apply()
+        until(lambda: "devices/" in run("ctl", "--data", three.data(3), "role", "list")[1],
+              "node3 has a stamp", LONG)
         equal(three.nodes[3].stop(), 0, "exit code")
-        clock.step(11 * 365 * 86_400)
-        with clock.in_force():
+        later = wrong_clock("+11y")
+        with preloaded(later.pop("LD_PRELOAD"), **later, FAKETIME_DONT_FAKE_MONOTONIC="1"):
             three.launch(3)
         until(lambda: "no other node confirms" in
               "".join(run("ctl", "--data", three.data(3), "problems")[1:]), "the problem", LONG)
-        clock.step(0)
-        three.wait(3)
+        three.nodes[3].kill()
+        three.start(3)
 
 
 @slow
