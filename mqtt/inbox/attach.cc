@@ -187,10 +187,11 @@ void StateMachine::run(Work& work, const Detach& detach_it) {
   if (!has_numbers(work)) return refuse(work, Result::invalid);
   if (!session->online()) {  // the client's DISCONNECT has crossed that of its node
     const std::uint64_t end_us = session->inbox != nullptr ? session->inbox->end_due_us : 0;
-    const std::uint64_t delay_s = std::min(session->will_delay_s, session->expiry_s);
+    const std::uint64_t delay_s = session->inbox != nullptr ? session->will_delay_s : 0;
     session->drained = false;
     if (detach_it.why == Detach::Why::clean) session->will = {};
-    const std::uint64_t will_us = work.context.stamp_us + delay_s * 1'000'000;
+    const std::uint64_t will_us =
+        std::min(work.context.stamp_us + delay_s * 1'000'000, end_us != 0 ? end_us : UINT64_MAX);
     table_.set_deadlines(*session, session->will ? will_us : 0, end_us);
     return void(settle(work, *session));
   }

@@ -229,7 +229,8 @@ void Model::run(const Detach& detach) {
     if (!one.drained || detach.why == Detach::Why::drain) return list(Result::fenced);
     one.drained = false;
     if (detach.why == Detach::Why::clean) one.will.reset();
-    if (one.will) one.will_us = now_us_ + std::min(one.will->delay_s, one.expiry_s) * kSecond;
+    if (one.will)
+      one.will_us = std::min(now_us_ + one.will->delay_s * kSecond, one.end_us.value_or(~0ULL));
     return fall_due(detach.name);
   }
   if (detach.expiry_s) found->second.expiry_s = *detach.expiry_s;
