@@ -176,7 +176,7 @@ class Walk {
   /// Handles a CONNECT that got no CONNACK. The broker may or may not have processed it.
   void unknown(const Connection& c, const ConnectionInfo& info, std::uint32_t i) {
     if (pending_ > 0) --pending_;
-    maybe_ = true;
+    const bool may_have_existed = std::exchange(maybe_, true);
     if (c.clean) {
       if (clean_pending_ > 0) --clean_pending_;
       session_.possible_ends.push_back(model_.time(i));
@@ -194,7 +194,7 @@ class Walk {
       session_.possible_ends.push_back(end_low_);
     }
     end_low_ = std::min(end_low_, plus(model_.time(c.connect), expiry));
-    end_high_ = std::max(end_high_ == kForever ? 0 : end_high_, plus(latest_end(info), expiry));
+    end_high_ = std::max(may_have_existed ? end_high_ : 0, plus(latest_end(info), expiry));
   }
 
   Model& model_;
