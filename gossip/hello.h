@@ -68,7 +68,7 @@ struct Verdict {
   bool must_end = false;
 };
 
-/// What a node knows of the other one, besides its hello.
+/// Facts about the other node that are not in its hello.
 struct Acquaintance {
   std::string forgery{};    ///< the result of judge_common_name()
   bool is_removed = false;  ///< by an operator

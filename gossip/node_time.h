@@ -33,7 +33,7 @@ struct TimeCorrection {
   bool forgets = false;     ///< the rest of the held jumps will never count
 };
 
-/// What a node's Cluster asks of its clock. An absent field has not changed.
+/// The orders of a node's Cluster for its NodeTime. An absent field has not changed.
 struct Steering {
   /// False if no other voters can judge a jump. It then counts as the gap at a start does.
   std::optional<bool> has_witnesses{};

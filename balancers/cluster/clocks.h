@@ -37,7 +37,7 @@ class Clocks {
     std::int64_t held_us = 0;
     std::int64_t wall_us = 0;  // at least
   };
-  /// What the last comparison of one kind of clock has shown.
+  /// The result of the last comparison of the wall clocks, or of the node times.
   struct Oddity {
     std::int64_t ahead_us = 0;  // of this node's clock; 0: it agrees
     NodeId of{};                // the voter from which it differs, if no majority agrees

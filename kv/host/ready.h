@@ -60,7 +60,7 @@ struct Started {
   std::vector<range::Descriptor> ranges;
 };
 
-/// What a store knows about the time, while its node has none (Environment::has_time()).
+/// A store's report to node::StartClock, while its node has no time (Environment::has_time()).
 struct Untimed {
   std::uint64_t stamp_us = 0;  ///< as in Started
   /// The voters of its first range, if it leads that and has applied its log. Otherwise empty.

@@ -1,4 +1,4 @@
-// What a data directory keeps about the machine's clock, in its file CLOCK. The rules are in
+// The contents of the file CLOCK, which tells of the machine's clock. The rules are in
 // mqtt/node/start_clock.h.
 #pragma once
 

@@ -44,7 +44,7 @@ struct ClockReading {
 std::uint64_t time_at_start(std::uint64_t stamp_ms, std::vector<ClockReading> answers,
                             std::size_t voters = 1);
 
-/// What a directory with old data must keep, once it goes on at `node_ms` with the clock `own`.
+/// The file CLOCK for a directory with old data that goes on at `node_ms` with the clock `own`.
 store::StoredClock clock_to_store(const ClockReading& own, std::uint64_t node_ms);
 
 class StartClock {
@@ -64,7 +64,7 @@ class StartClock {
     std::uint64_t node_us = 0;
     std::uint64_t monotonic_us = 0;
   };
-  /// What the hello of another node tells of its clocks (gossip/hello.h).
+  /// The clocks of another node, from its hello (gossip/hello.h).
   struct Peer {
     NodeId node;
     std::string name;

@@ -1,5 +1,5 @@
-// What tests/scripts/cluster/start_clock.txt cannot show: five voters, nodes of 1.2.0, a disk that
-// refuses the file, and the edges of the rules.
+// Tests StartClock with five voters, nodes of 1.2.0, a disk that refuses the file, and the edges of
+// the rules. tests/scripts/cluster/start_clock.txt has the other cases.
 #include "mqtt/node/start_clock.h"
 
 #include <boost/test/unit_test.hpp>
