@@ -53,7 +53,8 @@ class WallClock:
 
 
 def wrong_clock(by):
-    """The variables that faketime sets for its programs."""
-    printed = subprocess.check_output([have("faketime"), "-f", by, "env"], text=True)
+    """The variables that faketime sets for its programs. Without `-m`, a thread of a node may read
+    the true time while another one reads faketime's settings."""
+    printed = subprocess.check_output([have("faketime"), "-m", "-f", by, "env"], text=True)
     return {name: value for name, value in (line.split("=", 1) for line in printed.splitlines())
             if name.startswith("FAKETIME") or name == "LD_PRELOAD"}
