@@ -4,7 +4,6 @@
 #include <spdlog/details/null_mutex.h>
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/base_sink.h>
-#include <spdlog/sinks/stdout_sinks.h>
 #include <spdlog/spdlog.h>
 
 #include <algorithm>
@@ -12,6 +11,7 @@
 #include <future>
 #include <iterator>
 #include <memory>
+#include <thread>
 
 #include "actors/process/log.h"
 #include "actors/process/log_file.h"
@@ -30,7 +30,7 @@ constexpr std::chrono::seconds kLastLinesGrace{3};
 constexpr char kAroundFields = '\x1e';
 
 bool json_lines = false;  // whether lines are JSON; set before any thread logs
-// The log file, or null if the log goes to standard error. Set before any thread logs.
+// Null until start_logging(), which is called before any thread logs.
 std::shared_ptr<LogFile> log_file;
 
 spdlog::level::level_enum level_of(config::LogLevel level) {
@@ -114,6 +114,33 @@ std::unique_ptr<spdlog::formatter> make_formatter() {
   return formatter;
 }
 
+/// A sink that flushes the LogFile whenever the queue of lines is empty. During a flood it then
+/// pauses the log's thread, so that many lines share one wake and one write.
+class Batches final : public spdlog::sinks::base_sink<spdlog::details::null_mutex> {
+ public:
+  /// `pool` has the one thread that calls this sink.
+  Batches(std::shared_ptr<LogFile> file, spdlog::details::thread_pool& pool)
+      : file_(std::move(file)), pool_(pool) {}
+
+ private:
+  static constexpr std::size_t kFloodPerSecond = 200;
+  static constexpr std::chrono::milliseconds kPause{10};
+
+  void sink_it_(const spdlog::details::log_msg& message) override {
+    const std::time_t second = spdlog::log_clock::to_time_t(message.time);
+    lines_ = std::exchange(second_, second) == second ? lines_ + 1 : 1;
+    if (pool_.queue_size() > 0) return;
+    file_->flush();
+    if (lines_ > kFloodPerSecond) std::this_thread::sleep_for(kPause);
+  }
+  void flush_() override {}
+
+  const std::shared_ptr<LogFile> file_;
+  spdlog::details::thread_pool& pool_;
+  std::time_t second_ = 0;
+  std::size_t lines_ = 0;  // in that second
+};
+
 /// A sink that signals, through reached(), that all earlier log lines are written. It signals when
 /// it is flushed, because a flush waits in the same queue as the lines. Flush it only once.
 class Mark final : public spdlog::sinks::base_sink<spdlog::details::null_mutex> {
@@ -130,25 +157,20 @@ class Mark final : public spdlog::sinks::base_sink<spdlog::details::null_mutex> 
 }  // namespace
 
 Status start_logging(const config::LogOptions& options, std::string_view node) {
-  spdlog::sink_ptr sink;
-  if (options.file.empty()) {
-    sink = std::make_shared<spdlog::sinks::stderr_sink_mt>();
-  } else {
-    auto file = LogFile::open(options.file);
-    if (!file) return file.error();
-    sink = log_file = std::move(*file);
-  }
+  auto file = LogFile::open(options.file);
+  if (!file) return file.error();
+  log_file = std::move(*file);
   spdlog::init_thread_pool(kQueuedLinesMax, 1);
   std::string name;  // the logger's name (%n), escaped for JSON
   append_json(node, name);
-  auto logger =
-      std::make_shared<spdlog::async_logger>(name, sink, spdlog::thread_pool(), kWhenFull);
+  const auto pool = spdlog::thread_pool();
+  auto logger = std::make_shared<spdlog::async_logger>(
+      name, spdlog::sinks_init_list{log_file, std::make_shared<Batches>(log_file, *pool)}, pool,
+      kWhenFull);
   logger->set_level(level_of(options.level));
   json_lines = options.format == config::LogFormat::json;
   logger->set_formatter(make_formatter());
-  logger->flush_on(spdlog::level::warn);
   spdlog::set_default_logger(std::move(logger));
-  spdlog::flush_every(std::chrono::seconds(1));
   return {};
 }
 
@@ -165,17 +187,16 @@ bool is_logged(LineLevel level) { return spdlog::should_log(level_of(level)); }
 
 void log_event(LineLevel level, std::string_view kind, std::string_view text,
                std::initializer_list<LineField> fields) {
-  std::string line;
-  if (json_lines) {
-    line.push_back(kAroundFields);
-    line.append(R"(,"event":")").append(kind).append("\"");
-    for (const LineField& field : fields) {
-      line.append(",\"").append(field.name).append("\":\"");
-      append_json(field.value, line);
-      line.append("\"");
-    }
-    line.push_back(kAroundFields);
+  if (!json_lines)
+    return spdlog::log(level_of(level), spdlog::string_view_t(text.data(), text.size()));
+  std::string line(1, kAroundFields);
+  line.append(R"(,"event":")").append(kind).append("\"");
+  for (const LineField& field : fields) {
+    line.append(",\"").append(field.name).append("\":\"");
+    append_json(field.value, line);
+    line.append("\"");
   }
+  line.push_back(kAroundFields);
   line.append(text);
   spdlog::log(level_of(level), spdlog::string_view_t(line.data(), line.size()));
 }
