@@ -1,12 +1,11 @@
 // The actor that runs broker::RouteKeeper (mqtt/broker/subscriptions/route_keeper.h). There is one
-// per node, on CAF's worker threads.
+// per node. It runs on the loop of the dist store, so their requests and replies wake no thread.
 #pragma once
 
-#include <caf/event_based_actor.hpp>
-#include <caf/stateful_actor.hpp>
-#include <memory>
+#include <optional>
 
-#include "actors/loop/actor_stats.h"
+#include "actors/loop/pinned.h"
+#include "actors/loop/ticker.h"
 #include "actors/state/node_state.h"
 #include "mqtt/broker/subscriptions/route_keeper.h"
 
@@ -14,13 +13,21 @@ namespace skald::actors {
 
 /// Handles RouteRequests, EndedRoutes, RangeReplies and Tick. Answers RouteRequests with
 /// RouteAnswers once the routes are visible everywhere, and EndedRoutes with IntentsDone.
-struct RouteKeeperState {
-  static inline const char* name = "route_keeper";
-  explicit RouteKeeperState(caf::event_based_actor*) {}
+class RouteKeeperActor final : public Pinned {
+ public:
+  RouteKeeperActor(caf::actor_config& config, NodeState& node);
 
-  std::unique_ptr<broker::RouteKeeper> core;
+  const char* name() const override { return "route_keeper"; }
+  Handlers make_handlers() override;
+  void on_exit() override { ticker_.reset(); }
+
+ private:
+  void tick();
+  void carry_out();
+
+  NodeState& node_;
+  broker::RouteKeeper core_;
+  std::optional<Ticker> ticker_;
 };
-using RouteKeeperActor = WithStats<caf::stateful_actor<RouteKeeperState>>;
-caf::behavior route_keeper(RouteKeeperActor* self, NodeState* node);
 
 }  // namespace skald::actors

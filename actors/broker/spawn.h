@@ -13,7 +13,7 @@ class Loop;
 struct NodeState;
 
 caf::actor spawn_authenticator(caf::actor_system& system, NodeState& node);
-caf::actor spawn_route_keeper(caf::actor_system& system, NodeState& node);
+caf::actor spawn_route_keeper(Loop& loop, NodeState& node);
 caf::actor spawn_loop_actor(Loop& loop, NodeState& node);
 caf::actor spawn_acceptor(Loop& loop, NodeState& node, std::vector<net::ListeningSocket> sockets);
 

@@ -215,7 +215,6 @@ class Node {
   /// Does the main thread's periodic work, and handles its messages. Returns the name of a core
   /// actor that has ended unexpectedly, or an empty string. Call it five times a second.
   std::string look() {
-    send_to(state_.route_keeper, Tick{});
     if (rules_.look()) {
       rules_.await_queues_of_sinks();
       run_sinks_and_bridges();
@@ -340,8 +339,8 @@ class Node {
     if (!is_stopping_) data_.look();
     // watch_counters() writes a file, so skip it during a stop: a hung disk would block the stop.
     if (network_ && !is_stopping_) membership_->watch_counters();
-    // Keep the route keeper ticking during a stop, when look() no longer does so. A closing session
-    // may be waiting for the route keeper to retry a request.
+    // Tick the route keeper more often during a stop. A closing session may be waiting for it to
+    // retry a request.
     if (is_stopping_) send_to(state_.route_keeper, Tick{});
     lifecycle_->tick(
         Clock::cluster_us(),
@@ -584,7 +583,8 @@ class Node {
   void spawn_all(std::vector<net::ListeningSocket> sockets) {
     state_.authenticator = spawn_authenticator(system_, state_);
     core_.watch(state_.authenticator);
-    state_.route_keeper = spawn_route_keeper(system_, state_);
+    const auto dist = std::ranges::find(store_loops_, index(StoreKind::dist), &Loop::index);
+    state_.route_keeper = spawn_route_keeper(**dist, state_);
     core_.watch(state_.route_keeper);
     state_.loops_past_wills = 0;  // the loops of an earlier epoch have stopped
     state_.loop_actors.resize(capacity_.loops);
