@@ -458,11 +458,12 @@ void Attachments::settled(std::uint64_t session) {
 }
 
 void Attachments::tick() {
-  while (!deadlines_.empty() && deadlines_.front().first <= loop_.now_ms) {
-    // The old connection's last publishes may still be on a slow link, and must not be overtaken.
-    const mqtt::TimeMs more_ms =
-        std::min(4 * loop_.node.shared.delay_us({}) / 1000, 2 * inbox::Arrival::kTimeoutMs);
-    if (deadlines_.front().first + more_ms > loop_.now_ms) break;
+  const bool is_due = !deadlines_.empty() && deadlines_.front().first <= loop_.now_ms;
+  // The old connection's last publishes may still be on a slow link, and must not be overtaken.
+  const mqtt::TimeMs more_ms =
+      is_due ? std::min(4 * loop_.node.shared.delay_us({}) / 1000, 2 * inbox::Arrival::kTimeoutMs)
+             : 0;
+  while (!deadlines_.empty() && deadlines_.front().first + more_ms <= loop_.now_ms) {
     const std::uint64_t session = deadlines_.front().second;
     deadlines_.pop_front();
     const auto found = attaching_.find(session);
