@@ -61,6 +61,10 @@ tenant::Amount cost_of(const Route& route) {
   return tenant::cost_of_path(route.filter) + tenant::kResidentByte * name;
 }
 
+bool is_one_node(const RouteSet& set) {
+  return set.nodes().size() == 1 && set.inboxes.empty() && set.groups().empty();
+}
+
 }  // namespace
 
 std::optional<LivenessEpoch> liveness_epoch_of(const Receiver& receiver) {
@@ -70,11 +74,16 @@ std::optional<LivenessEpoch> liveness_epoch_of(const Receiver& receiver) {
 }
 
 std::optional<Route> RouteTable::find(const Route& route) const {
+  std::optional<Receiver> found = find_receiver(route, route_key(route));
+  if (!found) return std::nullopt;
+  return Route{route.tenant, route.filter, std::move(*found)};
+}
+
+std::optional<Receiver> RouteTable::find_receiver(const Route& route, std::string_view key) const {
   if (is_home(route)) {
     const auto keys = keys_by_epoch_.find(std::get<NodeReceiver>(route.receiver).epoch);
-    if (keys == keys_by_epoch_.end()) return std::nullopt;
-    const bool there = keys->second.contains(std::string_view(route_key(route)));
-    return there ? std::optional(route) : std::nullopt;
+    if (keys == keys_by_epoch_.end() || !keys->second.contains(key)) return std::nullopt;
+    return route.receiver;
   }
   const topic::Ref<RouteSet>* set = find_set(route.tenant, route.filter);
   if (set == nullptr) return std::nullopt;
@@ -82,27 +91,23 @@ std::optional<Route> RouteTable::find(const Route& route) const {
     const auto& nodes = (*set)->nodes();
     if (!std::ranges::binary_search(nodes, node->epoch, {}, &NodeReceiver::epoch))
       return std::nullopt;
-    return route;
+    return route.receiver;
   }
-  Route found{route.tenant, route.filter, {}};
   if (const auto* inbox = std::get_if<InboxReceiver>(&route.receiver)) {
     const InboxRoute* present = (*set)->inboxes.find_entry(hashed(inbox->inbox));
     if (present == nullptr) return std::nullopt;
-    found.receiver = receiver_of(*present);
-    return found;
+    return receiver_of(*present);
   }
   const Group* group = (*set)->groups().find(hashed(group_of(route)));
   if (group == nullptr) return std::nullopt;
   if (std::holds_alternative<QueueReceiver>(route.receiver)) {
     if (!group->queue) return std::nullopt;
-    found.receiver = *group->queue;
-    return found;
+    return *group->queue;
   }
   const auto& receiver = std::get<GroupReceiver>(route.receiver);
   const auto member = find_member(group->members, receiver.member);
   if (member == group->members.end()) return std::nullopt;
-  found.receiver = GroupReceiver{receiver.group, *member};
-  return found;
+  return GroupReceiver{receiver.group, *member};
 }
 
 std::size_t RouteTable::group_size(std::string_view tenant, std::string_view filter,
@@ -132,14 +137,14 @@ bool RouteTable::is_home(const Route& route) const {
 }
 
 /// Moves the route's key from one epoch to another in the index by epochs.
-void RouteTable::index(const Route& route, std::optional<LivenessEpoch> before,
+void RouteTable::index(std::string_view key, std::optional<LivenessEpoch> before,
                        std::optional<LivenessEpoch> now) {
   if (before == now) return;
-  if (now) keys_by_epoch_[*now].emplace(route_key(route));
+  if (now) keys_by_epoch_[*now].emplace(key);
   if (!before) return;
   const auto at = keys_by_epoch_.find(*before);
   SKALD_ASSERT(at != keys_by_epoch_.end());
-  SKALD_ASSERT(at->second.erase(std::string_view(route_key(route))) == 1);
+  SKALD_ASSERT(at->second.erase(key) == 1);
   if (at->second.empty()) keys_by_epoch_.erase(at);
 }
 
@@ -148,10 +153,10 @@ void RouteTable::count(const Route& route) {
   *ledger_.of(route.tenant) += cost_of(route);
 }
 
-void RouteTable::put(const Route& route) {
+void RouteTable::put(const Route& route, std::string_view key) {
   if (is_home(route)) {
     const LivenessEpoch epoch = std::get<NodeReceiver>(route.receiver).epoch;
-    if (keys_by_epoch_[epoch].emplace(route_key(route)).second) count(route);
+    if (keys_by_epoch_[epoch].emplace(key).second) count(route);
     return;
   }
   RouteSet& set = own(route);
@@ -180,22 +185,24 @@ void RouteTable::put(const Route& route) {
     members.insert(added ? at : members.erase(at), member);
   }
   if (added) count(route);
-  index(route, before, liveness_epoch_of(route.receiver));
+  index(key, before, liveness_epoch_of(route.receiver));
 }
 
-void RouteTable::remove(const Route& route) {
+void RouteTable::remove(const Route& route, std::string_view key) {
   --size_;
   *ledger_.of(route.tenant) -= cost_of(route);
-  if (is_home(route)) {
-    index(route, std::get<NodeReceiver>(route.receiver).epoch, std::nullopt);
+  index(key, liveness_epoch_of(route.receiver), std::nullopt);
+  if (is_home(route)) return;
+  // Do not copy a set that a snapshot shares, only to empty it.
+  if (is_one_node(**find_set(route.tenant, route.filter))) {
+    is_changed_ = true;
+    tries_.erase(route.tenant, route.filter);
     return;
   }
   RouteSet& set = own(route);
-  std::optional<LivenessEpoch> before;
   if (const auto* node = std::get_if<NodeReceiver>(&route.receiver)) {
     const auto is_it = [node](const NodeReceiver& one) { return one.epoch == node->epoch; };
     SKALD_ASSERT(std::erase_if(set.others().nodes, is_it) == 1);
-    before = node->epoch;
   } else if (const auto* inbox = std::get_if<InboxReceiver>(&route.receiver)) {
     SKALD_ASSERT(set.inboxes.erase(hashed(inbox->inbox)));
   } else {
@@ -205,7 +212,6 @@ void RouteTable::remove(const Route& route) {
     if (const auto* receiver = std::get_if<GroupReceiver>(&route.receiver)) {
       const auto at = find_member(group->members, receiver->member);
       SKALD_ASSERT(at != group->members.end());
-      before = at->epoch;
       group->members.erase(at);
     } else {
       group->queue.reset();
@@ -213,7 +219,6 @@ void RouteTable::remove(const Route& route) {
     if (group->empty()) set.others().groups.erase(hashed(id));
   }
   if (set.empty()) tries_.erase(route.tenant, route.filter);
-  index(route, before, std::nullopt);
 }
 
 std::vector<std::string> RouteTable::keys_of(LivenessEpoch epoch, std::size_t limit) const {

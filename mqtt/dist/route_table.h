@@ -39,6 +39,8 @@ class RouteTable {
 
   /// Returns the stored route that has the same route_key() as `route`, if there is one.
   std::optional<Route> find(const Route& route) const;
+  /// The same, but only its receiver. Here and below, `key` is route_key(route).
+  std::optional<Receiver> find_receiver(const Route& route, std::string_view key) const;
 
   /// All receivers of exactly this filter; null when there is none.
   const topic::Ref<RouteSet>* find_set(std::string_view tenant, std::string_view filter) const {
@@ -57,10 +59,10 @@ class RouteTable {
                          std::string_view group) const;
 
   /// Adds the route, replacing any that has the same route_key().
-  void put(const Route& route);
+  void put(const Route& route, std::string_view key);
 
   /// Removes the route that has the same route_key(). Requires: there is one.
-  void remove(const Route& route);
+  void remove(const Route& route, std::string_view key);
 
   /// Returns the keys (keys.h) of up to `limit` routes that belong to `epoch` or to an earlier
   /// epoch of the same node. The oldest epoch comes first.
@@ -82,7 +84,7 @@ class RouteTable {
   topic::HashedKey hashed(std::string_view text) const { return {text, hash_(text)}; }
   RouteSet& own(const Route& route);
   auto first_of(NodeId node) const { return keys_by_epoch_.lower_bound(LivenessEpoch{node, {}}); }
-  void index(const Route& route, std::optional<LivenessEpoch> before,
+  void index(std::string_view key, std::optional<LivenessEpoch> before,
              std::optional<LivenessEpoch> now);
 
   void count(const Route& route);

@@ -63,6 +63,7 @@ StateMachine::Applied StateMachine::change_routes(const range::ApplyContext& con
                                                   const ChangeRoutes& command) {
   Applied applied;
   applied.reply.results.reserve(command.changes.size());
+  applied.writes.reserve(command.changes.size());
   for (const RouteChange& change : command.changes) {
     applied.reply.results.push_back(change_route(context, change, applied.writes));
   }
@@ -80,13 +81,13 @@ RouteResult StateMachine::change_route(const range::ApplyContext& context,
   std::string key = route_key(route);
   if (!boundary_.contains(key)) return RouteResult::wrong_range;
 
-  const std::optional<Route> present = table_.find(route);
+  const std::optional<Receiver> present = table_.find_receiver(route, key);
   const std::uint64_t number = incarnation_of(route.receiver);
-  if (present && incarnation_of(present->receiver) > number) return RouteResult::newer_present;
+  if (present && incarnation_of(*present) > number) return RouteResult::newer_present;
   if (change.kind == RouteChange::Kind::remove) {
     if (change.leaves_tombstone) tombstones_.add(tombstone_prefix() + key, number, boundary_);
     if (!present) return RouteResult::unchanged;
-    table_.remove(route);
+    table_.remove(route, key);
     writes.push_back({range::Write::Kind::erase, std::move(key), {}});
     return RouteResult::done;
   }
@@ -95,13 +96,13 @@ RouteResult StateMachine::change_route(const range::ApplyContext& context,
   }
   // The table keeps only the keys of its own node's routes, and all replicas must decide alike.
   const bool may_differ = std::holds_alternative<NodeReceiver>(route.receiver);
-  if (present && present->receiver == route.receiver && !may_differ) return RouteResult::unchanged;
+  if (present && *present == route.receiver && !may_differ) return RouteResult::unchanged;
   const auto* group = std::get_if<GroupReceiver>(&route.receiver);
   if (!present && group != nullptr &&
       table_.group_size(route.tenant, route.filter, group->group) >= kMaxGroupMembers) {
     return RouteResult::full;
   }
-  table_.put(route);
+  table_.put(route, key);
   writes.push_back(
       {range::Write::Kind::put, std::move(key), route_value(route, context.level), !present});
   return RouteResult::done;
@@ -113,7 +114,7 @@ StateMachine::Applied StateMachine::end_epoch(const EndEpoch& command) {
   for (std::string& key : table_.keys_of(command.epoch, limit)) {
     const Result<Route> named = decode_route_key(key);
     SKALD_ASSERT(named.ok());
-    table_.remove(*named);
+    table_.remove(*named, key);
     applied.writes.push_back({range::Write::Kind::erase, std::move(key), {}});
   }
   applied.reply.more = table_.has_routes(command.epoch);
@@ -125,7 +126,8 @@ void StateMachine::boundary_changed(const range::Boundary& boundary) {
   if (boundary == range::Boundary{}) return;  // the range has all keys, so all routes stay
   tombstones_.boundary_changed(boundary);
   for (const Route& route : table_.routes()) {
-    if (!boundary_.contains(route_key(route))) table_.remove(route);
+    const std::string key = route_key(route);
+    if (!boundary_.contains(key)) table_.remove(route, key);
   }
 }
 
@@ -164,7 +166,7 @@ Status StateMachine::rebuild_chunk(std::span<const range::Record> records) {
     if (!is_valid(rebuilt_) || !boundary_.contains(record.key)) {
       return Error{"dist: a stored route is not valid, or not of this range"};
     }
-    table_.put(rebuilt_);
+    table_.put(rebuilt_, record.key);
   }
   return {};
 }

@@ -11,6 +11,7 @@
 #include "actors/state/shared_receivers.h"
 #include "config/base/random.h"
 #include "mqtt/dispatch/dispatch.h"
+#include "mqtt/dist/keys.h"
 #include "tests/mqtt/session/peer.h"
 
 namespace skald::actors {
@@ -63,9 +64,9 @@ void bring_routes(SharedReceivers& receivers, const std::atomic<bool>& stop) {
     const dist::Route route{"t", filter_of(step % kFilters),
                             dist::NodeReceiver{{NodeId{2}, EpochNumber{1}}}};
     if (routes.find(route)) {
-      routes.remove(route);
+      routes.remove(route, dist::route_key(route));
     } else {
-      routes.put(route);
+      routes.put(route, dist::route_key(route));
     }
     dispatch::take_routes(routes, receivers);
   }

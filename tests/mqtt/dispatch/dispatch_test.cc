@@ -3,6 +3,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "mqtt/dispatch/stored_receivers.h"
+#include "mqtt/dist/keys.h"
 #include "tests/mqtt/dispatch/core.h"
 
 namespace skald::dispatch::dispatch_test {
@@ -185,13 +186,17 @@ BOOST_AUTO_TEST_CASE(limits_of_fan_out) {
   BOOST_TEST(publish_counts() == (Counts{1, 1, 1, 1}));
 }
 
+void put(dist::RouteTable& table, const dist::Route& route) {
+  table.put(route, dist::route_key(route));
+}
+
 BOOST_AUTO_TEST_CASE(a_new_table_with_the_same_versions_outdates_cached_matches) {
   NodeReceivers receivers;
   session::Workspace workspace;
   Dispatch dispatch({}, workspace, receivers);
   for (const std::string filter : {"a", "b"}) {
     dist::RouteTable table(0, 0, NodeId{1});
-    table.put({"t", filter, dist::InboxReceiver{"c", 0, codec::QoS::at_least_once}});
+    put(table, {"t", filter, dist::InboxReceiver{"c", 0, codec::QoS::at_least_once}});
     take_routes(table, receivers);
     dispatch.new_burst();
     BOOST_TEST(is_stored(dispatch.match("t", "a"), codec::QoS::at_least_once) == (filter == "a"));
@@ -205,13 +210,13 @@ BOOST_AUTO_TEST_CASE(a_new_table_takes_away_the_routes_that_it_lacks) {
   const dist::NodeReceiver there{LivenessEpoch{NodeId{2}, EpochNumber{5}}};
   NodeReceivers receivers;
   dist::RouteTable before(0, 0, kHere);
-  before.put({"t", "gone", there});
-  before.put({"t", "stays", there});
-  before.put({"u", "gone", there});
+  put(before, {"t", "gone", there});
+  put(before, {"t", "stays", there});
+  put(before, {"u", "gone", there});
   take_routes(before, receivers);
   dist::RouteTable now(0, 0, kHere);
-  now.put({"t", "stays", there});
-  now.put({"t", "new", there});
+  put(now, {"t", "stays", there});
+  put(now, {"t", "new", there});
   take_routes(now, receivers);
   ReceiverTries seen;
   std::uint64_t version = 0;
