@@ -125,11 +125,11 @@ const Name* some_name_of(const Command& command, std::uint64_t number) {
 }
 
 RangeId Client::range_for(const Name& name) const {
-  const range::Descriptor* where = router_.table().find(inbox_prefix(name));
+  const range::Descriptor* where = router_.table().find(Prefix(name));
   return where == nullptr ? RangeId{} : where->id;
 }
 
-RangeId Client::range_of(const std::string& key) {
+RangeId Client::range_of(std::string_view key) {
   notice_boundaries();
   if (moved_ > 0) {
     const std::pair<const RangeId, Pipeline>* found = nullptr;
@@ -191,8 +191,7 @@ void Client::submit_again(Returned one) {
   auto* insert = std::get_if<Insert>(&one.operation);
   if (insert == nullptr) {
     SKALD_ASSERT(name_of(one.operation) != nullptr);
-    const Name name = *name_of(one.operation);  // a copy: the operation is moved
-    return submit(name, std::move(one.operation), token);
+    return submit(*name_of(one.operation), std::move(one.operation), token);
   }
   std::vector<Insert::Target> targets = std::exchange(insert->targets, {});
   route(one.publication, *insert, std::move(targets), one.token);
@@ -209,7 +208,10 @@ Client::Batch& Client::batch_for(RangeId range, const Weight& weight) {
            batch.weight.bytes + weight.bytes > kBytesPerCommand ||
            batch.weight.copies + weight.copies > kCopiesPerCommand;
   };
-  if (waiting.empty() || is_full(waiting.back())) waiting.emplace_back();
+  if (waiting.empty() || is_full(waiting.back())) {
+    waiting.push_back(spare_.empty() ? Batch{} : std::move(spare_.back()));
+    if (!spare_.empty()) spare_.pop_back();
+  }
   Batch& batch = waiting.back();
   batch.weight.bytes += weight.bytes;
   batch.weight.copies += weight.copies;
@@ -218,8 +220,8 @@ Client::Batch& Client::batch_for(RangeId range, const Weight& weight) {
   return batch;
 }
 
-void Client::submit(const Name& name, Operation operation, std::uint64_t token) {
-  Batch& batch = batch_for(range_of(inbox_prefix(name)), {.bytes = weight_of(operation)});
+void Client::submit(const Name& name, Operation&& operation, std::uint64_t token) {
+  Batch& batch = batch_for(range_of(Prefix(name)), {.bytes = weight_of(operation)});
   batch.command.operations.push_back(std::move(operation));
   batch.tokens.push_back(token);
 }
@@ -270,15 +272,22 @@ void Client::insert(const mqtt::PublicationRef& publication, Options options,
 }
 
 /// Splits the insert into one part per range. Usually all targets are in the same range.
+/// Requires: there is a target.
 void Client::route(const mqtt::PublicationRef& publication, const Insert& options,
                    std::vector<Insert::Target> targets, std::uint64_t token) {
-  std::map<RangeId, std::vector<Insert::Target>> parts;
-  for (Insert::Target& target : targets) {
-    parts[range_of(inbox_prefix(target.name))].push_back(std::move(target));
-  }
+  const RangeId first = range_of(Prefix(targets.front().name));
+  const auto is_in_first = [&](const Insert::Target& one) {
+    return range_of(Prefix(one.name)) == first;
+  };
   std::size_t count = 0;
-  for (auto& [range, part] : parts) {
-    count += insert_part(range, publication, options, std::move(part), token);
+  if (std::all_of(targets.begin() + 1, targets.end(), is_in_first)) {
+    count = insert_part(first, publication, options, std::move(targets), token);
+  } else {
+    std::map<RangeId, std::vector<Insert::Target>> parts;
+    for (Insert::Target& target : targets)
+      parts[range_of(Prefix(target.name))].push_back(std::move(target));
+    for (auto& [range, part] : parts)
+      count += insert_part(range, publication, options, std::move(part), token);
   }
   if (token != 0) spread_[token].parts += count;
 }
@@ -288,7 +297,7 @@ void Client::route(const mqtt::PublicationRef& publication, const Insert& option
 void Client::send_held() {
   for (const Probe& probe : throttle_.take_probes()) submit(probe.name, probe, 0);
   for (auto& [throttle_key, item] : throttle_.take_ready()) {
-    const std::string key = inbox_prefix(item.insert.targets.front().name);
+    const Prefix key(item.insert.targets.front().name);
     std::vector<Insert::Target> targets = std::exchange(item.insert.targets, {});
     insert_part(range_of(key), item.publication, item.insert, std::move(targets), item.token);
   }
@@ -354,8 +363,10 @@ void Client::pump(RangeId range, Pipeline& pipeline) {
     const std::uint64_t op = ++last_op_;
     ++pipeline.in_flight;
     pipeline.bytes_in_flight = bytes;
-    router_.submit(op, pipeline.key,
-                   encode_command(batch.command, router_.level_for(pipeline.key)));
+    std::string command;
+    command.reserve(batch.weight.bytes);
+    append_command(command, batch.command, router_.level_for(pipeline.key));
+    router_.submit(op, pipeline.key, std::move(command));
     sent_.emplace(op, Sent{range, std::move(batch), op});
     pipeline.waiting.pop_front();
   }
@@ -370,6 +381,7 @@ Client::Out Client::take(bool holds, range::Senders senders) {
       if (!holds) pump(range, pipeline);
     }
     route::Router::Out routed = router_.take(senders);
+    if (out.requests.empty()) out.requests.swap(routed.requests);
     out.requests.insert(out.requests.end(), std::make_move_iterator(routed.requests.begin()),
                         std::make_move_iterator(routed.requests.end()));
     if (routed.results.empty()) break;
@@ -398,16 +410,22 @@ void Client::on_result(const route::Router::Result& result) {
   } else {
     reply = refusal(sent.batch.command, result.outcome);
   }
-  std::span<const OperationResult> rest(reply.results);
+  std::vector<std::uint64_t>& tokens = sent.batch.tokens;
+  if (completions_.empty()) completions_.reserve(tokens.size() - std::ranges::count(tokens, 0U));
+  std::span<OperationResult> rest(reply.results);
   for (std::uint32_t i = 0; i < sent.batch.command.operations.size(); ++i) {
     std::size_t count = 0;
     while (count < rest.size() && rest[count].operation == i) ++count;
     finish(sent, i, rest.first(count));
     rest = rest.subspan(count);
   }
+  sent.batch.command.publications.clear();
+  sent.batch.command.operations.clear();
+  tokens.clear();
+  spare_.push_back({std::move(sent.batch.command), std::move(tokens), {}});
 }
 
-void Client::finish(Sent& sent, std::uint32_t operation, std::span<const OperationResult> results) {
+void Client::finish(Sent& sent, std::uint32_t operation, std::span<OperationResult> results) {
   Operation& done = sent.batch.command.operations[operation];
   if (std::holds_alternative<Insert>(done)) return finish_insert(sent, operation, results);
   const std::uint64_t token = sent.batch.tokens[operation];
@@ -420,9 +438,9 @@ void Client::finish(Sent& sent, std::uint32_t operation, std::span<const Operati
                        pressed ? InsertThrottle::Answer::pressed : InsertThrottle::Answer::room, 0);
   }
   if (token == 0) return;
-  Completion completion{.token = token, .result = {}, .failures = {}};
-  if (!results.empty()) completion.result = results.front();
-  completions_.push_back(std::move(completion));
+  Completion& completion = completions_.emplace_back();
+  completion.token = token;
+  if (!results.empty()) completion.result = std::move(results.front());
 }
 
 void Client::keep_returned(const Sent& sent, std::uint32_t operation, Returned one) {
@@ -484,12 +502,16 @@ void Client::finish_insert(Sent& sent, std::uint32_t operation,
     keep_returned(sent, operation, {std::move(insert), publication, token});
   }
   if (token == 0) return;
-  Spread& spread = spread_[token];
+  const auto found = spread_.find(token);
+  SKALD_ASSERT(found != spread_.end());
+  Spread& spread = found->second;
   spread.failures.insert(spread.failures.end(), std::make_move_iterator(failures.begin()),
                          std::make_move_iterator(failures.end()));
   if (--spread.parts > 0) return;
-  completions_.push_back({.token = token, .result = {}, .failures = std::move(spread.failures)});
-  spread_.erase(token);
+  Completion& completion = completions_.emplace_back();
+  completion.token = token;
+  completion.failures = std::move(spread.failures);
+  spread_.erase(found);
 }
 
 }  // namespace skald::inbox

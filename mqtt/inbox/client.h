@@ -97,8 +97,8 @@ class Client {
   /// Sets the number of loops in the whole cluster.
   void set_loops(std::uint32_t loops) { throttle_.set_loops(loops); }
   /// Queues an operation for the inbox `name`. The result comes back in a Completion with this
-  /// `token`. Pass 0 if no result is needed.
-  void submit(const Name& name, Operation operation, std::uint64_t token);
+  /// `token`. Pass 0 if no result is needed. `name` may be a part of `operation`.
+  void submit(const Name& name, Operation&& operation, std::uint64_t token);
   void insert(const mqtt::PublicationRef& publication, Options options,
               std::vector<Insert::Target> targets, std::uint64_t token);
   /// Sends a QoS 0 message to a connected session. Returns false if it is dropped, because too many
@@ -114,6 +114,7 @@ class Client {
   void tick(std::uint64_t now_us) {
     router_.tick(now_us);
     throttle_.tick(now_us);
+    spare_.clear();
     send_held();  // send released inserts at once, so that new ones cannot overtake them
   }
   /// Returns the pending output. Call it at the end of each event loop round. If `holds` is set,
@@ -174,7 +175,7 @@ class Client {
     std::vector<Completion::Failure> failures;
   };
 
-  RangeId range_of(const std::string& key);
+  RangeId range_of(std::string_view key);
   void notice_boundaries();
   void settle_moved();
   void submit_again(Returned one);
@@ -193,7 +194,7 @@ class Client {
                           std::uint64_t token);
   void pump(RangeId range, Pipeline& pipeline);
   void on_result(const route::Router::Result& result);
-  void finish(Sent& sent, std::uint32_t operation, std::span<const OperationResult> results);
+  void finish(Sent& sent, std::uint32_t operation, std::span<OperationResult> results);
   void finish_insert(Sent& sent, std::uint32_t operation, std::span<const OperationResult> results);
   void keep_returned(const Sent& sent, std::uint32_t operation, Returned one);
 
@@ -205,6 +206,7 @@ class Client {
   std::size_t moved_ = 0;                          // number of pipelines with is_moved
   absl::flat_hash_map<std::uint64_t, Sent> sent_;  // commands in flight, by operation id
   absl::flat_hash_map<std::uint64_t, Spread> spread_;
+  std::vector<Batch> spare_;  // emptied batches, whose memory is reused until the next tick
   std::uint64_t last_op_ = 0;
   std::size_t gathered_bytes_ = 0;
   std::size_t waiting_bytes_ = 0;

@@ -8,14 +8,26 @@ constexpr Format kCommand{7, "inbox command"};
 constexpr Format kReply{7, "inbox reply"};
 
 std::string encode_command(const Command& command, std::uint32_t level) {
-  return kCommand.encode(level, command);
+  std::string bytes;
+  append_command(bytes, command, level);
+  return bytes;
+}
+void append_command(std::string& out, const Command& command, std::uint32_t level) {
+  kCommand.append(out, level, command);
 }
 skald::Result<Command> decode_command(std::string_view bytes) {
   return kCommand.decode<Command>(bytes);
 }
 
 std::string encode_reply(const Reply& reply, std::uint32_t level) {
-  return kReply.encode(level, reply);
+  constexpr std::size_t kLeastResultBytes = 8;
+  std::size_t expected = 2;
+  for (const OperationResult& one : reply.results)
+    expected += kLeastResultBytes + one.answer.size();
+  std::string bytes;
+  bytes.reserve(expected);
+  kReply.append(bytes, level, reply);
+  return bytes;
 }
 skald::Result<Reply> decode_reply(std::string_view bytes) { return kReply.decode<Reply>(bytes); }
 

@@ -16,6 +16,8 @@ namespace skald::inbox {
 
 /// Requires: no publication is null, including Will::publication.
 std::string encode_command(const Command& command, std::uint32_t level);
+/// The same into `out`, in which the caller may have reserved room.
+void append_command(std::string& out, const Command& command, std::uint32_t level);
 skald::Result<Command> decode_command(std::string_view bytes);
 
 std::string encode_reply(const Reply& reply, std::uint32_t level);

@@ -1,5 +1,7 @@
 #include "mqtt/inbox/keys.h"
 
+#include <algorithm>
+
 #include "config/base/assert.h"
 #include "config/base/coding.h"
 #include "mqtt/queue/records.h"
@@ -29,6 +31,20 @@ void put_key_epoch(std::string& key, LivenessEpoch epoch) {
   put_be64(key, epoch.number.value);
 }
 
+std::size_t ordered_size(std::string_view name) {
+  return name.size() + std::ranges::count(name, '\0') + 2;
+}
+
+/// Like Reader::ordered(), but copies only a name with escapes, into `unescaped`.
+std::string_view read_ordered(Reader& reader, std::string& unescaped) {
+  const std::string_view rest = reader.rest();
+  if (const std::size_t end = rest.find('\0');
+      end != rest.npos && rest.substr(end + 1).starts_with('\x01'))
+    return reader.raw(end + 2).substr(0, end);
+  reader.ordered(unescaped);
+  return unescaped;
+}
+
 std::uint64_t mixed_hash(std::string_view tenant, std::string_view client_id) {
   std::uint64_t hash = fnv1a(0xcbf29ce484222325ULL, tenant);
   // The multiplication acts like hashing a NUL between tenant and client id.
@@ -52,13 +68,19 @@ std::uint64_t name_hash(std::string_view tenant, std::string_view client_id) {
   return mixed_hash(tenant, partition->stream) + reversed;
 }
 
-std::string inbox_prefix(const Name& name, std::uint64_t hash) {
-  std::string prefix;
-  prefix.reserve(1 + name.tenant.size() + name.client_id.size() + 4);
-  put_u8(prefix, hash_byte(hash));
-  put_ordered(prefix, name.tenant);
-  put_ordered(prefix, name.client_id);
-  return prefix;
+/// The names are written as by put_ordered().
+Prefix::Prefix(std::string_view tenant, std::string_view client_id, std::uint64_t hash)
+    : bytes_(1 + ordered_size(tenant) + ordered_size(client_id)) {
+  char* at = bytes_.data();
+  *at++ = static_cast<char>(hash_byte(hash));
+  for (const std::string_view name : {tenant, client_id}) {
+    for (const char c : name) {
+      *at++ = c;
+      if (c == '\0') *at++ = '\xff';
+    }
+    *at++ = '\0';
+    *at++ = '\x01';
+  }
 }
 
 std::string tenant_prefix(std::uint8_t hash, std::string_view tenant) {
@@ -147,7 +169,7 @@ std::string_view payload_prefix(std::string_view key) {
   return key.size() == 7 && key[1] == 0 && key[2] == 2 ? key.substr(0, 3) : std::string_view();
 }
 
-std::string message_key(const Name& name, Seq seq) { return message_key(inbox_prefix(name), seq); }
+std::string message_key(const Name& name, Seq seq) { return message_key(Prefix(name), seq); }
 
 bool ParsedKey::is_of_stream() const {
   return static_cast<stream::Tag>(tag) >= stream::Tag::header;
@@ -169,8 +191,9 @@ skald::Result<ParsedKey> parse_key(std::string_view key) {
     if (parsed.rest.size() != 16) return damaged();
     return parsed;
   }
-  const std::string tenant = reader.ordered();
-  const std::string client_id = reader.ordered();
+  std::string unescaped_tenant, unescaped_id;
+  const std::string_view tenant = read_ordered(reader, unescaped_tenant);
+  const std::string_view client_id = read_ordered(reader, unescaped_id);
   parsed.prefix = key.substr(0, key.size() - reader.rest().size());
   parsed.hash = name_hash(tenant, client_id);
   const std::uint8_t tag = reader.u8();

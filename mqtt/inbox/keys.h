@@ -27,6 +27,8 @@
 // always stay with their sessions, and the smallest range has 1/256 of all sessions.
 #pragma once
 
+#include <absl/container/inlined_vector.h>
+
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -61,9 +63,28 @@ constexpr std::uint8_t hash_byte(std::uint64_t hash) {
   return static_cast<std::uint8_t>(hash >> 56);
 }
 
-/// Returns the prefix that all keys of a session share. It also determines the range to which the
-/// session's commands go.
-std::string inbox_prefix(const Name& name, std::uint64_t hash);
+/// The prefix that all keys of a session share. It also determines the range to which the session's
+/// commands go. This form is for lookups: it allocates only for long names.
+class Prefix {
+ public:
+  Prefix() = default;
+  /// Requires: `hash` is their name_hash().
+  Prefix(std::string_view tenant, std::string_view client_id, std::uint64_t hash);
+  Prefix(std::string_view tenant, std::string_view client_id)
+      : Prefix(tenant, client_id, name_hash(tenant, client_id)) {}
+  explicit Prefix(const Name& name) : Prefix(name.tenant, name.client_id) {}
+
+  /// Valid until this object is moved or destroyed.
+  operator std::string_view() const { return {bytes_.data(), bytes_.size()}; }  // NOLINT
+
+ private:
+  absl::InlinedVector<char, 96> bytes_;
+};
+
+/// A Prefix to keep.
+inline std::string inbox_prefix(const Name& name, std::uint64_t hash) {
+  return std::string(Prefix(name.tenant, name.client_id, hash));
+}
 inline std::string inbox_prefix(const Name& name) { return inbox_prefix(name, name_hash(name)); }
 /// The beginning of all of a tenant's prefixes with this hash byte.
 std::string tenant_prefix(std::uint8_t hash, std::string_view tenant);

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "config/base/coding.h"
+#include "mqtt/inbox/client.h"
 #include "mqtt/inbox/codec.h"
 
 namespace skald::inbox {
@@ -36,6 +37,10 @@ skald::Result<range::MachineResult> Machine::apply(const range::ApplyContext& co
                                                    std::string_view command) {
   const skald::Result<Command> decoded = decode_command(command);
   if (!decoded.ok()) return decoded.error();
+  if (const Name* name = wanted_sample_ ? some_name_of(*decoded, *wanted_sample_) : nullptr) {
+    sample_ = inbox_prefix(*name);
+    wanted_sample_.reset();
+  }
   StateMachine::Applied applied = machine_.apply(context, *decoded);
   range::Effects effects;
   if (leads_) effects = hold(std::move(applied.effects));
@@ -47,28 +52,25 @@ skald::Result<range::MachineResult> Machine::apply(const range::ApplyContext& co
 }
 
 range::Effects Machine::leader_started(std::uint64_t term, std::uint64_t stamp_us) {
-  leads_ = true;
+  machine_.set_delivers(leads_ = true);
   return hold(machine_.leader_started(term, stamp_us));
 }
 
 void Machine::leader_stopped() {
-  leads_ = false;
+  machine_.set_delivers(leads_ = false);
   waiting_.clear();
   machine_.leader_stopped();
 }
 
 range::Effects Machine::hold(StateMachine::Effects effects) {
   if (effects.empty()) return {};
-  Waiting& waiting = waiting_.emplace_back();
-  waiting.ticket = ++last_ticket_;
-  waiting.effects.reserve(effects.size());
-  for (auto& [scope, effect] : effects) waiting.effects.push_back(std::move(effect));
+  waiting_.push_back({++last_ticket_, std::move(effects)});
   std::string ticket;
-  put_be64(ticket, waiting.ticket);
+  put_be64(ticket, last_ticket_);
   return {{range::EffectScope::leader_only, std::move(ticket)}};
 }
 
-std::vector<Effect> Machine::take(std::string_view ticket) {
+StateMachine::Effects Machine::take(std::string_view ticket) {
   Reader reader(ticket);
   const std::uint64_t number = reader.be64();
   while (!waiting_.empty() && waiting_.front().ticket <= number) {

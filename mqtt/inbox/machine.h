@@ -14,9 +14,10 @@
 
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
+#include <utility>
 
 #include "kv/range/machine.h"
 #include "mqtt/inbox/state_machine.h"
@@ -25,11 +26,19 @@ namespace skald::inbox {
 
 class Machine final : public range::Machine {
  public:
+  Machine() { machine_.set_delivers(false); }
+
   StateMachine& machine() { return machine_; }
 
   /// Removes and returns the effects for `ticket`, in order. Empty if the replica has since lost
   /// leadership.
-  std::vector<Effect> take(std::string_view ticket);
+  StateMachine::Effects take(std::string_view ticket);
+
+  /// Asks for the inbox_prefix() of an inbox that one of the next commands addresses. `number`
+  /// selects it, as in some_name_of(). Applying has decoded the command anyway.
+  void want_sample(std::uint64_t number) { wanted_sample_ = number; }
+  /// Empty until such a command has been applied.
+  std::string take_sample() { return std::exchange(sample_, {}); }
 
   skald::Result<range::MachineResult> apply(const range::ApplyContext& context,
                                             std::string_view command) override;
@@ -50,7 +59,7 @@ class Machine final : public range::Machine {
  private:
   struct Waiting {
     std::uint64_t ticket = 0;
-    std::vector<Effect> effects;
+    StateMachine::Effects effects;
   };
   range::Effects hold(StateMachine::Effects effects);
 
@@ -58,6 +67,8 @@ class Machine final : public range::Machine {
   bool leads_ = false;
   std::uint64_t last_ticket_ = 0;
   std::deque<Waiting> waiting_;
+  std::optional<std::uint64_t> wanted_sample_;
+  std::string sample_;
 };
 
 }  // namespace skald::inbox

@@ -9,6 +9,7 @@ namespace skald::inbox {
 void StateMachine::step_queues(Work& work, absl::FunctionRef<void(queue::Step&)> take) {
   const auto number = [&work] { return has_numbers(work) ? next_number(work) : 0; };
   queue::Step step{work.context.stamp_us / 1000, work.applied.writes, number, work.context.level};
+  step.tells_claims = delivers_;
   take(step);
   swept_.bytes += step.expired_bytes;
   for (queue::Claimed& claimed : step.claimed) {
@@ -21,6 +22,7 @@ void StateMachine::step_queues(Work& work, absl::FunctionRef<void(queue::Step&)>
 void StateMachine::run(Work& work, const QueueCall& call) {
   const Found found = find(call.name);
   if (found.result != Result::done) return refuse(work, found.result);
+  work.applied.reply.results.reserve(work.command.operations.size());
   step_queues(work, [&](queue::Step& step) {
     const queue::Machine::Address address{found.key, call.name.tenant, call.name.client_id};
     const auto* append = std::get_if<queue::Append>(&call.operation);

@@ -88,18 +88,22 @@ std::optional<stream::Position> read_position(std::string_view value) {
   return read_record<stream::Position>(value);
 }
 
-std::string message_value(const Insert::Target& target, Queued queued, std::string_view encoded,
-                          std::uint32_t level) {
+std::string message_value(const Insert::Target& target, Queued queued,
+                          const mqtt::Publication& publication, std::uint32_t level) {
   std::string value;
   value.reserve(9 + 5 * target.subscription_ids.size() + target.shared_group.size() +
-                target.shared_filter.size() + (queued.payload == 0 ? encoded.size() : 0));
-  const auto content = [encoded](FieldWriter& f) { f.rest(encoded); };
+                target.shared_filter.size() + (queued.payload == 0 ? publication.size_bytes() : 0));
+  const auto content = [&](FieldWriter& f) { mqtt::put_publication(f.stream(), publication); };
   kRecord.append(value, level, [&](auto& f) { message_fields(f, target, queued, content); });
   return value;
 }
 
-std::string payload_value(std::string_view encoded) {
-  return kRecord.encode(kNoLevel, [encoded](FieldWriter& f) { f.rest(encoded); });
+std::string payload_value(const mqtt::Publication& publication) {
+  std::string value;
+  value.reserve(publication.size_bytes());
+  kRecord.append(value, kNoLevel,
+                 [&](FieldWriter& f) { mqtt::put_publication(f.stream(), publication); });
+  return value;
 }
 
 std::uint32_t message_bytes(const mqtt::Publication& publication) {

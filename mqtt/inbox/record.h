@@ -28,11 +28,11 @@ std::optional<Subscription> read_subscription(std::string_view value);
 std::string position_value(const stream::Position& position);
 std::optional<stream::Position> read_position(std::string_view value);
 
-/// Encodes the record of a queued message. `encoded` is the output of put_publication(). It is
-/// omitted from the record if the message refers to a shared payload.
-std::string message_value(const Insert::Target& target, Queued queued, std::string_view encoded,
-                          std::uint32_t level);
-std::string payload_value(std::string_view encoded);
+/// Encodes the record of a queued message. The publication is omitted from the record if the
+/// message refers to a shared payload.
+std::string message_value(const Insert::Target& target, Queued queued,
+                          const mqtt::Publication& publication, std::uint32_t level);
+std::string payload_value(const mqtt::Publication& publication);
 /// Returns the number of bytes charged to a session's quota for this message. It is the same on
 /// every replica and after a rebuild.
 std::uint32_t message_bytes(const mqtt::Publication& publication);

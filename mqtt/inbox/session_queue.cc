@@ -9,7 +9,6 @@
 #include "config/base/assert.h"
 #include "mqtt/inbox/guards.h"
 #include "mqtt/inbox/state_machine.h"
-#include "mqtt/publication_codec.h"
 #include "mqtt/queue/guards.h"
 #include "mqtt/tenant/budget_guards.h"
 #include "mqtt/tenant/cost.h"
@@ -176,7 +175,7 @@ std::uint32_t StateMachine::share_payload(Work& work, std::uint8_t hash, Content
     auto last = payloads_.upper_bound({hash, UINT32_MAX});
     number = last != payloads_.begin() && (--last)->first.hash == hash ? last->first.number + 1 : 1;
     if (number == 0) return 0;
-    work.put(payload_key({hash, number}), payload_value(content.encoded));
+    work.put(payload_key({hash, number}), payload_value(content.publication));
   }
   return number;
 }
@@ -241,10 +240,6 @@ Seq StateMachine::enqueue(Work& work, Session& session, const Insert::Target& ta
                           Content& content, bool counts) {
   Inbox& inbox = *session.inbox;
   Traffic& traffic = inbox.edit_traffic();
-  if (content.encoded.empty()) {
-    content.encoded.reserve(content.publication.size_bytes());
-    mqtt::put_publication(content.encoded, content.publication);
-  }
   const std::uint32_t bytes = message_bytes(content.publication);
   const Queued queued{content.publication.info().expiry_ms, bytes & INT32_MAX, counts,
                       content.shares ? share_payload(work, hash_byte(session.hash), content) : 0};
@@ -258,7 +253,7 @@ Seq StateMachine::enqueue(Work& work, Session& session, const Insert::Target& ta
   ++inbox.usage->inserted;
   count_message(session, seq, queued, target.subscription_ids.size());
   work.put(message_key(session.key(), seq),
-           message_value(target, queued, content.encoded, work.context.level),
+           message_value(target, queued, content.publication, work.context.level),
            /*is_new=*/true);
   return seq;
 }
@@ -269,9 +264,12 @@ Result StateMachine::deliver(Work& work, const Session& session, Seq seq,
                              bool is_fed) const {
   const std::optional<Owner> owner = table_.owner_of(session);
   if (!owner) return Result::done;
+  const Result result = is_half_full(*session.inbox) ? Result::pressed : Result::done;
+  if (!delivers_) return result;
   // Set is_fed for a shared group's message, too. Like a retained message, it is not a live publish
   // that matched an ordinary subscription, and the connection needs to know that.
   is_fed = is_fed || !target.shared_group.empty();
+  if (work.applied.effects.empty()) work.applied.effects.reserve(work.command.publications.size());
   work.applied.effects.emplace_back(range::EffectScope::leader_only,
                                     Deliver{.owner = *owner,
                                             .incarnation = session.incarnation,
@@ -281,7 +279,7 @@ Result StateMachine::deliver(Work& work, const Session& session, Seq seq,
                                             .retain = target.retain,
                                             .subscription_ids = target.subscription_ids,
                                             .is_fed = is_fed});
-  return is_half_full(*session.inbox) ? Result::pressed : Result::done;
+  return result;
 }
 
 /// True if a message of `bytes` fits into the queue. First drops expired unsent messages to make

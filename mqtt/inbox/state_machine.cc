@@ -31,11 +31,27 @@ static std::size_t operations_in(const Operation& operation) {
   return append == nullptr ? 1 : append->heads.size();
 }
 
+/// The number of writes that the command usually makes.
+static std::size_t expected_writes(const Command& command) {
+  constexpr std::size_t kOfQueue = 4;  // a block, its segment, a consumer and the header
+  std::size_t count = 0;
+  for (const Operation& operation : command.operations) {
+    if (const auto* insert = std::get_if<Insert>(&operation)) {
+      count += insert->targets.size();
+    } else if (const auto* finish = std::get_if<Finish>(&operation)) {
+      count += finish->seqs.size() + 1;
+    } else {
+      count += std::holds_alternative<QueueCall>(operation) ? kOfQueue : 1;
+    }
+  }
+  return count;
+}
+
 StateMachine::Applied StateMachine::apply(const range::ApplyContext& context,
                                           const Command& command) {
   SKALD_ASSERT(!rebuilding_);
   Work work{.context = context, .command = command, .applied = {}};
-  work.applied.writes.reserve(command.operations.size());
+  work.applied.writes.reserve(expected_writes(command));
   for (const Operation& operation : command.operations) {
     std::visit([this, &work](const auto& one) { run(work, one); }, operation);
     ++work.operation;
@@ -67,7 +83,7 @@ StateMachine::Found StateMachine::find(const Name& name) const {
     return found;
   }
   found.hash = name_hash(name);
-  found.key = inbox_prefix(name, found.hash);
+  found.key = Prefix(name.tenant, name.client_id, found.hash);
   if (!boundary_.contains(found.key)) {
     found.result = Result::wrong_range;
   } else {

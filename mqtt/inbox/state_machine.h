@@ -78,6 +78,8 @@ class StateMachine {
   /// Repeats all intents of the outbox that are not known to be done.
   Effects leader_started(std::uint64_t term, std::uint64_t stamp_us);
   void leader_stopped() {}
+  /// If false, apply() may leave out Deliver and queue::Claimed, which only a leader carries out.
+  void set_delivers(bool delivers) { delivers_ = delivers; }
   /// Returns a split key that keeps all keys with the same first byte (the hash byte) together.
   std::optional<std::string> split_key(std::string_view hint) const;
   void rebuild_start();
@@ -211,7 +213,7 @@ class StateMachine {
   };
   struct Found {
     std::uint64_t hash = 0;
-    std::string key;
+    Prefix key;
     Session* session = nullptr;    // null: absent
     Result result = Result::done;  // done, or why the session cannot be used
   };
@@ -219,7 +221,6 @@ class StateMachine {
   struct Content {
     const mqtt::Publication& publication;
     bool shares = false;
-    std::string encoded{};  // the encoded publication; filled when the first target needs it
     std::map<std::uint8_t, std::uint32_t> payloads{};  // shared payload numbers by hash byte
   };
   struct Intent {
@@ -438,6 +439,7 @@ class StateMachine {
   std::uint64_t operations_ = 0;
   std::uint64_t invalid_ = 0;
   bool rebuilding_ = false;
+  bool delivers_ = true;
 };
 
 static_assert(range::StateMachine<StateMachine>);

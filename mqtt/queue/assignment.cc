@@ -1,5 +1,7 @@
 #include "mqtt/queue/assignment.h"
 
+#include <absl/container/inlined_vector.h>
+
 #include <algorithm>
 #include <array>
 #include <bitset>
@@ -109,7 +111,7 @@ class Assignment {
         taker->next_parked = next_parked(*taker->consumer, offset + 1);
         if (ends) taker->room = 0;
       }
-      if (ends) std::erase_if(with_room_, [](const Taker* one) { return one->room == 0; });
+      if (ends) forget_full();
     }
   }
 
@@ -170,7 +172,13 @@ class Assignment {
     for (Taker* taker : with_room_) {
       if (taker != kept) taker->room = 0;
     }
-    std::erase_if(with_room_, [](const Taker* one) { return one->room == 0; });
+    forget_full();
+  }
+
+  void forget_full() {
+    const auto is_full = [](const Taker* one) { return one->room == 0; };
+    with_room_.erase(std::remove_if(with_room_.begin(), with_room_.end(), is_full),
+                     with_room_.end());
   }
 
   /// For an ordered queue, finds the consumer that holds each topic hash. While a consumer has an
@@ -227,7 +235,7 @@ class Assignment {
     // Assign nothing more to this consumer, whether it has just got the message or must first
     // settle its earlier ones.
     if (alone) best->room = 0;
-    if (best != nullptr && best->room == 0) std::erase(with_room_, best);
+    if (best != nullptr && best->room == 0) with_room_.erase(std::ranges::find(with_room_, best));
   }
 
   Choice assign_fresh(Offset offset, std::uint8_t hash) {
@@ -332,12 +340,14 @@ class Assignment {
   Consumers& consumers_;
   std::size_t parked_in_vain_ = 0;  // parked messages that were offered, and stayed
   const std::size_t most_credit_ = credit_by_bytes();
-  std::vector<Taker> takers_;
+  template <class T>
+  using Few = absl::InlinedVector<T, 8>;
+  Few<Taker> takers_;
   // The takers that can accept more claims. The list is no longer updated once the returned and
   // parked messages have been assigned.
-  std::vector<Taker*> with_room_;
+  Few<Taker*> with_room_;
   using Place = std::pair<Rank, Taker*>;
-  std::priority_queue<Place, std::vector<Place>, std::greater<>> line_;
+  std::priority_queue<Place, Few<Place>, std::greater<>> line_;
   // Only used for an ordered queue. The tables are indexed by the topic's one-byte hash.
   bool holds_topics_ = false;
   std::array<Taker*, 256> holders_{};

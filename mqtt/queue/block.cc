@@ -82,6 +82,12 @@ Claims BlockReader::claims(const Queue& queue, const ConsumerId& id, std::uint64
     const std::string_view bytes = message(queue, next->offset);
     if (bytes.empty()) break;
     if (of_topic != nullptr) largest = std::max(largest, *of_topic += bytes.size());
+    if (claims.numbers.empty()) {  // expect the others to be like the first
+      const std::size_t count =
+          std::min<std::size_t>(open.end() - next, kClaimsBytes / bytes.size() + 1);
+      claims.numbers.reserve(count);
+      claims.messages.reserve(count * bytes.size());
+    }
     claims.numbers.push_back(next->number);
     claims.messages.append(bytes);
     // A sink would pass the number of tries on to its target, as a property of the message.

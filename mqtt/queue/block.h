@@ -2,11 +2,12 @@
 // them for consumers.
 #pragma once
 
+#include <absl/container/inlined_vector.h>
+
 #include <functional>
 #include <map>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "mqtt/publication.h"
 #include "mqtt/queue/types.h"
@@ -48,7 +49,7 @@ class BlockReader {
 
   struct Block {
     std::string bytes;
-    std::vector<std::string_view> messages;
+    absl::InlinedVector<std::string_view, 8> messages;
   };
 
   const Get get_;

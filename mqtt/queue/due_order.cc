@@ -10,7 +10,7 @@ void DueOrder::set(Place place, Offset offset, bool waits) {
 }
 
 void DueOrder::remove(Place place, Offset offset) {
-  if (all_.erase({place, offset}) == 0) return;
+  if (place == 0 || all_.erase({place, offset}) == 0) return;
   waiting_.erase({place, offset});
   review(start_of(place));
 }

@@ -12,6 +12,11 @@ bool is_valid(const Append& append) {
   return append.heads.size() <= kMaxBlockMessages && bytes == append.block.size();
 }
 
+bool enters_whole(const Append& append, Intake::Room room) {
+  return append.once.empty() && append.block.size() <= std::min(room.bytes, room.largest) &&
+         std::ranges::none_of(append.heads, [](const Append::Head& one) { return one.most != 0; });
+}
+
 Intake take_in(const Append& append, Intake::Room room, RecentNumbers& recent,
                const std::string& recent_prefix, std::uint64_t now_ms, const ByAuthor& held) {
   Intake intake;
@@ -29,7 +34,7 @@ Intake take_in(const Append& append, Intake::Room room, RecentNumbers& recent,
     const bool is_named = next_once != append.once.end() && next_once->message == i;
     const Append::Once* once = is_named ? &*next_once++ : nullptr;
     std::string key;
-    if (is_named) key = recent_prefix + rest_of(once->publisher.epoch, once->publisher.session);
+    if (is_named) key = with_id(recent_prefix, once->publisher.epoch, once->publisher.session);
     if (is_named && recent.has(key, once->sequence) && SKALD_GUARD(Guard::kAppendOnce)) {
       ++intake.repeated;
     } else if (head.bytes > std::min(room.bytes, room.largest) ||

@@ -26,6 +26,8 @@ struct Intake {
 
 /// True if the heads describe the block.
 bool is_valid(const Append& append);
+/// True if take_in() would take every message and remember nothing, so that it need not be called.
+bool enters_whole(const Append& append, Intake::Room room);
 /// Publishers are remembered in `recent`, under keys that begin with `recent_prefix`.
 /// `held` has the messages that count against Append::Head::most. Requires: is_valid(append).
 Intake take_in(const Append& append, Intake::Room room, RecentNumbers& recent,

@@ -43,6 +43,9 @@ inline bool is_valid_id(std::string_view id) {
 /// declared, but the first Append creates it, and it has no route and no members.
 inline constexpr std::string_view kDelayedName = "$delayed";
 inline constexpr std::string_view kDelayedId = "$share/$delayed/$delayed/#";
+/// inbox_of(kDelayedId).
+inline constexpr std::string_view kDelayedInbox = "\xffshare/$delayed/$delayed/#";
+static_assert(kDelayedInbox.substr(1) == kDelayedId.substr(1));
 
 /// The purpose of a queue or stream. It follows from the id, so no record stores it.
 enum class Kind : std::uint8_t {
@@ -85,11 +88,13 @@ inline std::string alias_of(std::string_view name) {
 }
 
 inline std::string inbox_of(std::string_view id) {
-  return std::string("\xff").append(id.substr(1));
+  std::string inbox(id);
+  inbox.at(0) = '\xff';
+  return inbox;
 }
 /// The publisher of a tenant's delayed messages when they are due.
 inline mqtt::Publisher publisher_of_delayed(std::string_view tenant) {
-  return mqtt::persistent_publisher(tenant, inbox_of(kDelayedId), 0);
+  return mqtt::persistent_publisher(tenant, kDelayedInbox, 0);
 }
 inline bool is_queue(std::string_view inbox) { return inbox.starts_with('\xff'); }
 inline std::string id_of_inbox(std::string_view inbox) {

@@ -66,16 +66,19 @@ Answer Queue::run(Step& step, const Append& append) {
     header_.admission.progress_ms = step.now_ms;
   }
   Answer answer{.refuses = settings.when_full == WhenFull::refuse};
-  Intake intake =
-      take_in(append, {room_for(append), settings.max_bytes}, recent_,
-              key_of(prefix_, Tag::recent, "\1"), step.now_ms, backlog_.segments().by_author());
-  header_.counters.repeated += intake.repeated;
-  answer.left_out = std::move(intake.left_out);
+  if (const Intake::Room room{room_for(append), settings.max_bytes}; enters_whole(append, room)) {
+    store(step, append.heads, append.block);
+  } else {
+    Intake intake = take_in(append, room, recent_, key_of(prefix_, Tag::recent, "\1"), step.now_ms,
+                            backlog_.segments().by_author());
+    header_.counters.repeated += intake.repeated;
+    answer.left_out = std::move(intake.left_out);
+    store(step, intake.heads, std::move(intake.block));
+  }
   for (const std::uint32_t i : answer.left_out) {
     const bool is_told = answer.refuses && append.heads[i].qos != QoS::at_most_once;
     ++(is_told ? header_.counters.refused : header_.counters.dropped_full);
   }
-  if (!intake.heads.empty()) store(step, intake.heads, std::move(intake.block));
   answer.amount = admit(step, append.timeout_ms);
   const Segments& segments = backlog_.segments();
   answer.fill = {segments.bytes(), segments.present(), settings.max_bytes, has_active()};
@@ -96,11 +99,14 @@ std::uint64_t Queue::room_for(const Append& append) const {
   return above(std::min(settings.max_bytes, kPassingBytes), bytes);
 }
 
+/// The blocks are new, because Header::next starts over only when all records have been erased.
 void Queue::store(Step& step, const std::vector<Append::Head>& heads, std::string block) {
+  if (heads.empty()) return;
   for (std::size_t i = 0, at = 0; delays() && i < heads.size(); at += heads[i++].bytes)
     put(step.writes, key_of(prefix_, Tag::block, header_.next + i),
-        block.substr(at, heads[i].bytes));
-  if (!delays()) put(step.writes, key_of(prefix_, Tag::block, header_.next), std::move(block));
+        block.substr(at, heads[i].bytes), /*is_new=*/true);
+  if (!delays())
+    put(step.writes, key_of(prefix_, Tag::block, header_.next), std::move(block), /*is_new=*/true);
   backlog_.segments().append(heads, step.now_ms);
   header_.counters.appended += heads.size();
   if (header_.settings.when_full != WhenFull::drop_oldest) return;
@@ -574,7 +580,7 @@ void Queue::end_command(Step& step) {
 
 void Queue::write_consumers(Step& step) {
   const auto key = [this](const ConsumerId& id) {
-    return key_of(prefix_, Tag::consumer, rest_of(id.epoch, id.number));
+    return with_id(key_of(prefix_, Tag::consumer), id.epoch, id.number);
   };
   for (auto at = consumers_.begin(); at != consumers_.end();) {
     auto& [id, consumer] = *at;
@@ -585,9 +591,10 @@ void Queue::write_consumers(Step& step) {
     }
     ++at;
     if (!std::exchange(consumer.changed, false)) continue;
-    put(step.writes, key(id), encoded(consumer, step.level));
+    put(step.writes, key(id), encoded(consumer, step.level, 2 * consumer.claims.size()));
     const std::uint32_t count = std::exchange(consumer.new_claims, 0);
     const bool has_lost_claim = std::exchange(consumer.has_lost_claim, false);
+    if (!step.tells_claims) continue;
     if (is_transfer(consumer.stage)) {
       step.claimed.push_back({prefix_, id, 0});
     } else if (count > 0 || has_lost_claim) {

@@ -37,6 +37,7 @@ struct Step {
   std::size_t sweeps_left =
       256;  ///< segments that the command may still search for expired messages
   std::uint64_t expired_bytes = 0;  ///< size of the messages that it has dropped as expired
+  bool tells_claims = true;         ///< false: `claimed` stays empty
 };
 
 class Queue {

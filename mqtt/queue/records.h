@@ -52,11 +52,10 @@ inline std::string key_of(std::string_view prefix, Tag tag, Offset offset) {
   put_be64(key, offset);
   return key;
 }
-inline std::string rest_of(LivenessEpoch epoch, std::uint64_t number) {
-  std::string rest;
-  for (const std::uint64_t one : {epoch.node.value, epoch.number.value, number})
-    put_be64(rest, one);
-  return rest;
+/// Appends an epoch and a number to a key, for which key_of() has left room.
+inline std::string with_id(std::string key, LivenessEpoch epoch, std::uint64_t number) {
+  for (const std::uint64_t one : {epoch.node.value, epoch.number.value, number}) put_be64(key, one);
+  return key;
 }
 inline std::string rest_of(const Member& member) {
   return static_cast<char>(member.by_name) + member.client_id;
@@ -66,8 +65,8 @@ inline Member member_at(std::string_view rest, std::uint64_t incarnation) {
 }
 
 using Writes = std::vector<range::Write>;
-inline void put(Writes& writes, std::string key, std::string value) {
-  writes.push_back({range::Write::Kind::put, std::move(key), std::move(value)});
+inline void put(Writes& writes, std::string key, std::string value, bool is_new = false) {
+  writes.push_back({range::Write::Kind::put, std::move(key), std::move(value), is_new});
 }
 inline void erase(Writes& writes, std::string key) {
   writes.push_back({range::Write::Kind::erase, std::move(key), {}});
@@ -143,6 +142,8 @@ struct Segment {
   std::uint16_t fresh = 0;  ///< messages that were never claimed or dropped
   std::uint16_t parked = 0;
   std::uint16_t present = 0;   ///< fresh, parked, claimed and returned messages
+  bool is_stored = false;      ///< it has a record
+  bool is_changed = false;     ///< since the last write of that
   std::uint32_t earliest = 0;  ///< the lowest time in `expiries`; 0: none
 
   void fields(auto& f) {

@@ -98,6 +98,7 @@ void Segments::append(std::span<const Append::Head> heads, std::uint64_t now_ms)
   Segment& segment = at->second;
   bytes_ -= present_bytes(segment);
   unsigned flags = kFresh | kBeginsBlock;
+  segment.marks.reserve(segment.marks.size() + 2 * heads.size());
   for (const Append::Head& head : heads) {
     segment.marks.push_back(static_cast<char>(flags | static_cast<unsigned>(head.qos)));
     segment.marks.push_back(static_cast<char>(head.hash));
@@ -126,7 +127,7 @@ void Segments::append(std::span<const Append::Head> heads, std::uint64_t now_ms)
   fresh_ += heads.size();
   present_ += heads.size();
   header_.next += heads.size();
-  changed_.insert(at->first);
+  note_change(at);
 }
 
 void Segments::offer(absl::FunctionRef<Choice(Offset, std::uint8_t)> choose,
@@ -148,7 +149,7 @@ void Segments::offer(absl::FunctionRef<Choice(Offset, std::uint8_t)> choose,
         choice = Choice::stop;
       }
     }
-    if (segment.fresh != before) changed_.insert(first);
+    if (segment.fresh != before) note_change(at);
     fresh_ -= before - segment.fresh;
   }
   advance_head();
@@ -156,13 +157,14 @@ void Segments::offer(absl::FunctionRef<Choice(Offset, std::uint8_t)> choose,
 
 bool Segments::take_fresh(Offset offset) {
   if (fresh_ == 0 || offset < header_.head) return false;
-  auto& [first, segment] = *find(offset);
+  const auto at = find(offset);
+  auto& [first, segment] = *at;
   if (offset - first >= count_of(segment) || (flags_at(segment, offset - first) & kFresh) == 0)
     return false;
   change_flags(segment, offset - first, kFresh);
   --segment.fresh;
   --fresh_;
-  changed_.insert(first);
+  note_change(at);
   if (offset == header_.head) advance_head();
   return true;
 }
@@ -177,7 +179,7 @@ std::vector<Offset> Segments::take_due(std::size_t most) {
     if (take_fresh(first + i)) due.push_back(first + i);
   }
   set_earliest(at, earliest_of(segment));
-  changed_.insert(first);
+  note_change(at);
   return due;
 }
 
@@ -210,6 +212,10 @@ std::vector<Offset> Segments::first_fresh(std::size_t count, Offset from) const 
     }
   }
   return found;
+}
+
+void Segments::note_change(Map::iterator at) {
+  if (!std::exchange(at->second.is_changed, true)) changed_.push_back(at->first);
 }
 
 void Segments::set_present(Map::iterator at, std::size_t present) {
@@ -248,7 +254,7 @@ void Segments::release(Offset offset) {
   segment.bytes -=
       std::min<std::uint64_t>(segment.bytes, std::exchange(segment.sizes[offset - at->first], 0));
   bytes_ += present_bytes(segment);
-  changed_.insert(at->first);
+  note_change(at);
 }
 
 std::uint64_t Segments::drop_fresh(Offset end) {
@@ -277,7 +283,7 @@ void Segments::set_parked(Offset offset, bool parks) {
   const unsigned flag = offset < header_.swept ? kParkedBehind : kParkedAhead;
   change_flags(at->second, offset - at->first, kParked, parks ? flag : 0);
   count_parked(at, parks ? at->second.parked + 1U : at->second.parked - 1U);
-  changed_.insert(at->first);
+  note_change(at);
 }
 
 bool Segments::is_parked(Offset offset) const {
@@ -318,7 +324,7 @@ std::uint64_t Segments::drop_parked(Offset end) {
     const auto at = segments_.find(*parking_.begin());
     auto& [first, segment] = *at;
     for (std::size_t i = 0; i < count_of(segment); ++i) change_flags(segment, i, kParked);
-    if (first < header_.swept) changed_.insert(first);
+    if (first < header_.swept) note_change(at);
     set_present(at, std::size_t{segment.present} - segment.parked);
     count_parked(at, 0);
   }
@@ -366,7 +372,7 @@ std::uint64_t Segments::sweep(std::uint64_t now_ms, absl::FunctionRef<bool(Offse
     for (const Offset one : emptied) erase(writes, key_of(prefix, Tag::block, one));
   }
   set_earliest(at, earliest_of(segment));
-  changed_.insert(first);
+  note_change(at);
   advance_head();
   return fresh_before - fresh_;
 }
@@ -380,7 +386,7 @@ void Segments::unclaimed(Offset offset) {
     return;
   expiries[i] = kFirstUnit;
   set_earliest(at, kFirstUnit);
-  changed_.insert(at->first);
+  note_change(at);
 }
 
 codec::QoS Segments::qos_of(Offset offset) const {
@@ -431,13 +437,18 @@ void Segments::write(std::string_view prefix, Writes& writes, std::size_t writes
       erase(writes, key_of(prefix, Tag::block, first + i));
     }
     erase(writes, key_of(prefix, Tag::segment, first));
-    changed_.erase(first);
     garbage_.erase(garbage_.begin());
     set_earliest(at, kNoExpiry);
     segments_.erase(at);
   }
+  std::ranges::sort(changed_);
   for (const Offset first : changed_) {
-    put(writes, key_of(prefix, Tag::segment, first), encoded(segments_.at(first), level));
+    const auto at = segments_.find(first);
+    if (at == segments_.end()) continue;  // just erased
+    Segment& segment = at->second;
+    segment.is_changed = false;
+    put(writes, key_of(prefix, Tag::segment, first), encoded(segment, level, segment.marks.size()),
+        /*is_new=*/!std::exchange(segment.is_stored, true));
   }
   changed_.clear();
 }
@@ -458,6 +469,7 @@ bool Segments::load(Offset first, Segment segment) {
     if ((flags_at(segment, i) & kFresh) != 0) return false;
     ++parked;
   }
+  segment.is_stored = true;
   const auto at = segments_.emplace_hint(segments_.end(), first, std::move(segment));
   fresh_ += at->second.fresh;
   count_fresh_authors(at, 1);

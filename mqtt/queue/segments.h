@@ -12,6 +12,7 @@
 
 #include <absl/container/btree_map.h>
 #include <absl/container/btree_set.h>
+#include <absl/container/inlined_vector.h>
 #include <absl/functional/function_ref.h>
 
 #include <span>
@@ -115,6 +116,7 @@ class Segments {
   Map::iterator find(Offset offset) { return std::prev(segments_.upper_bound(offset)); }
   Map::const_iterator find(Offset offset) const { return std::prev(segments_.upper_bound(offset)); }
   bool fits_in_last(std::size_t count, std::uint64_t bytes, std::uint64_t now_ms) const;
+  void note_change(Map::iterator at);
   void set_present(Map::iterator at, std::size_t present);
   void count_parked(Map::iterator at, std::size_t parked);
   void set_earliest(Map::iterator at, std::uint32_t earliest);
@@ -127,11 +129,11 @@ class Segments {
 
   Header& header_;
   const bool delays_;
-  std::vector<Offset> released_;     // delayed messages whose blocks the next write() erases
-  Map segments_;                     // by first offset
-  absl::btree_set<Offset> garbage_;  // segments without present messages
-  absl::btree_set<Offset> changed_;  // segments changed since the last write()
-  absl::btree_set<Offset> parking_;  // segments with parked messages
+  std::vector<Offset> released_;            // delayed messages whose blocks the next write() erases
+  Map segments_;                            // by first offset
+  absl::btree_set<Offset> garbage_;         // segments without present messages
+  absl::InlinedVector<Offset, 2> changed_;  // segments with Segment::is_changed
+  absl::btree_set<Offset> parking_;         // segments with parked messages
   absl::btree_set<std::pair<std::uint64_t, Offset>> sweeps_;  // segments by earliest expiry, in ms
   ByAuthor by_author_;
   std::uint64_t fresh_ = 0;

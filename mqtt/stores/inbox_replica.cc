@@ -6,7 +6,6 @@
 #include "kv/timing.h"
 #include "mqtt/broker/loop/guards.h"
 #include "mqtt/cleanup_guards.h"
-#include "mqtt/inbox/client.h"
 #include "mqtt/inbox/codec.h"
 #include "mqtt/inbox/keys.h"
 #include "mqtt/inbox/record.h"
@@ -15,6 +14,10 @@
 #include "mqtt/topic/topic.h"
 
 namespace skald::stores {
+
+static inbox::Machine& machine_of(range::Range& range) {
+  return static_cast<inbox::Machine&>(range.machine());
+}
 
 /// The sender of a QoS 0 delivery. A former leader names its own term, so that the connection can
 /// tell which messages may have been overtaken (mqtt/broker/sessions/leader_changes.h).
@@ -26,6 +29,7 @@ inbox::Deliver::Leader InboxReplica::last_led() {
 void InboxReplica::applied() {
   inbox::StateMachine& machine = inbox_of(range());
   machine.free_split_off();
+  if (const std::string key = machine_of(range()).take_sample(); !key.empty()) load_.sample(key);
   // A replay forgets clients that have come back since.
   for (const std::string& prefix : machine.take_forgotten()) {
     if (!machine.knows(prefix)) service_.node().in_memory_sessions().forgotten(prefix);
@@ -73,12 +77,8 @@ void InboxReplica::requested(std::string_view command) {
   }
   // Only the balancers use the load, so do not measure it without a cluster.
   if (service_.store().options().alone) return;
-  if (!load_.on_command(command.size(), now_us)) return;
-  const Result<inbox::Command> read = inbox::decode_command(command);
-  if (!read) return;
-  if (const inbox::Name* name = inbox::some_name_of(*read, now_us)) {
-    load_.sample(inbox::inbox_prefix(*name));
-  }
+  if (load_.on_command(command.size(), now_us) && has_machine())
+    machine_of(range()).want_sample(now_us);
 }
 
 std::optional<std::uint64_t> InboxReplica::next_due_ms() {
@@ -306,7 +306,7 @@ void InboxReplica::remove_routes(inbox::RemoveRoutes remove) {
 void InboxReplica::effect(std::string_view ticket) {
   queue::BlockReader reader = blocks();
   const LivenessEpoch epoch = service_.epoch();
-  for (inbox::Effect& effect : static_cast<inbox::Machine&>(range().machine()).take(ticket)) {
+  for (auto& [scope, effect] : machine_of(range()).take(ticket)) {
     if (auto* deliver = std::get_if<inbox::Deliver>(&effect)) {
       if (deliver->seq == 0) {
         // A new leader that catches up applies entries that the former one may have delivered.

@@ -11,8 +11,7 @@ namespace skald::stores {
 /// Turns `cost`, which counts the tenant's delayed messages like any others, into what they pay.
 static void charge_delayed(tenant::Amount& cost, std::string_view name,
                            const inbox::StateMachine& machine) {
-  const queue::Queue* delayed = machine.queues().find(
-      inbox::inbox_prefix({std::string(name), queue::inbox_of(queue::kDelayedId)}));
+  const queue::Queue* delayed = machine.queues().find(inbox::Prefix(name, queue::kDelayedInbox));
   if (delayed == nullptr) return;
   cost +=
       (queue::kDelayedMessage - tenant::kQueueMessage) * delayed->backlog().segments().present();

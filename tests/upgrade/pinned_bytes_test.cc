@@ -217,20 +217,17 @@ void pin_inbox_records() {
                      201, "user", "origin", "details"}},
       OF(intent_value(v, 1)), OF(read_intent(1, prefix, v)));
 
-  std::string content;
-  mqtt::put_publication(content, *message());
-  pin("inbox.payload", payload_value(content));
+  const mqtt::PublicationRef content = message();
+  pin("inbox.payload", payload_value(*content));
   const std::string value =
-      message_value(target(), {201, 202, flag(1), flag(3) ? 203U : 0U}, content, 1);
+      message_value(target(), {201, 202, flag(1), flag(3) ? 203U : 0U}, *content, 1);
   pin("inbox.message", value);
   const Message read = *decode_message({message_key(prefix, 1), value}, [&](const std::string&) {
-    return std::optional(payload_value(content));
+    return std::optional(payload_value(*content));
   });
-  content.clear();
-  mqtt::put_publication(content, *read.publication);
   const Insert::Target to{
       {}, 0, read.qos, read.retain, read.subscription_ids, read.shared_group, read.shared_filter};
-  BOOST_CHECK(message_value(to, read_queued(value).value(), content, 1) == value);
+  BOOST_CHECK(message_value(to, read_queued(value).value(), *read.publication, 1) == value);
 }
 
 void pin_of_queue(const std::string& name, const auto& value) {
@@ -278,7 +275,7 @@ void pin_queues() {
   pin_of_queue("recent", Recent{201, {{202, 203}, {204, 205}}});
   pin("queue.key", key_of("prefix", Tag::segment, 201));
   pin("queue.key", key_of("prefix", Tag::member, rest_of(member())));
-  pin("queue.key", key_of("prefix", Tag::consumer, rest_of(kEpoch, 201)));
+  pin("queue.key", with_id(key_of("prefix", Tag::consumer), kEpoch, 201));
   pin("queue.dead_letter", Origin{"queue", "\1\1", "reason"},
       OF(as_dead_letter(v.properties, v.name, v.reason)), origin_of);
 }

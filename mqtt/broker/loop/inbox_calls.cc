@@ -35,8 +35,8 @@ InboxCalls::InboxCalls(LoopState& loop)
   }
 }
 
-void InboxCalls::submit_under(std::uint64_t token, inbox::Operation operation) {
-  const inbox::Name name = *inbox::name_of(operation);
+void InboxCalls::submit_under(std::uint64_t token, inbox::Operation&& operation) {
+  const inbox::Name& name = *inbox::name_of(operation);
   loop_.commits.count(sender_of(name, operation));
   client_.submit(name, std::move(operation), token);
   loop_.commits.add(client_.take_gathered());

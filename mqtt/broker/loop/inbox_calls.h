@@ -131,7 +131,7 @@ class InboxCalls {
   const inbox::InsertThrottle& throttle() const { return client_.throttle(); }
 
  private:
-  void submit_under(std::uint64_t token, inbox::Operation operation);
+  void submit_under(std::uint64_t token, inbox::Operation&& operation);
 
   LoopState& loop_;
   inbox::Client client_;

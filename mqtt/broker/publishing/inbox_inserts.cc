@@ -15,10 +15,10 @@ namespace {
 
 std::vector<inbox::Insert::Target> targets_of(const dispatch::InboxDelivery& delivery) {
   std::vector<inbox::Insert::Target> targets;
-  const std::string tenant(delivery.publication->tenant());
   delivery.for_each([&](const dispatch::InboxTarget& one) {
     inbox::Insert::Target& target = targets.emplace_back();
-    target.name = {tenant, std::string(one.client_id)};
+    target.name.tenant = delivery.publication->tenant();
+    target.name.client_id = one.client_id;
     target.route = one.route;
     target.qos = one.qos;
     target.retain = one.retain;

@@ -252,6 +252,10 @@ void QueueAppends::add(Pipeline& pipeline, const Outgoing& outgoing, std::size_t
   if (pipeline.messages.empty()) {
     pipeline.append = begin(pipeline.route);
     pipeline.append.room = room;
+    pipeline.append.block.reserve(
+        std::min(pipeline.last_bytes + publish.publication.size_bytes(), queue::kBlockBytes));
+    pipeline.append.heads.reserve(pipeline.last_messages + 1);
+    pipeline.messages.reserve(pipeline.last_messages + 1);
     gathering_.push_back(&pipeline);
   }
   if (publish.once) {
@@ -396,21 +400,27 @@ void QueueAppends::submit(Pipeline& pipeline, QueueCalls::Done done) {
   if (pipeline.messages.empty()) pipeline.append = begin(pipeline.route);
   pipeline.append.refused = std::exchange(pipeline.refused, 0);
   ++pipeline.calls;
-  blocks_[++last_block_] = {&pipeline, pipeline.route, pipeline.append.block.size(),
-                            loop_.now_ms + kTimeoutMs, std::exchange(pipeline.messages, {})};
-  const std::string id =
-      pipeline.is_stream()
-          ? stream::partition_id(topic::parse_stream(pipeline.id).name, pipeline.partition)
-          : pipeline.id;
-  QueueCalls::Answered then = [this, block = last_block_,
-                               done = std::move(done)](const Answer& answer) {
+  pipeline.last_messages = pipeline.messages.size();
+  pipeline.last_bytes = pipeline.append.block.size();
+  blocks_[++last_block_] = {&pipeline,
+                            pipeline.route,
+                            pipeline.append.block.size(),
+                            loop_.now_ms + kTimeoutMs,
+                            std::exchange(pipeline.messages, {}),
+                            std::move(done)};
+  std::string partition;
+  if (pipeline.is_stream())
+    partition = stream::partition_id(topic::parse_stream(pipeline.id).name, pipeline.partition);
+  const std::string& id = pipeline.is_stream() ? partition : pipeline.id;
+  QueueCalls::Answered then = [this, block = last_block_](const Answer& answer) {
     // A block that has waited for its turn has its whole time once it is the oldest (P14).
     if (auto at = blocks_.upper_bound(given_up_); at != blocks_.end() && at->first == block &&
                                                   ++at != blocks_.end() &&
                                                   at->second.pipeline->is_in_line)
       at->second.give_up_ms = loop_.now_ms + kTimeoutMs;
-    answered(blocks_.extract(block).mapped(), answer);
-    if (done) done();
+    const auto ended = blocks_.extract(block);
+    answered(ended.mapped(), answer);
+    if (ended.mapped().done) ended.mapped().done();
   };
   if (pipeline.is_in_line)
     return lines_.call(pipeline.tenant, id, std::exchange(pipeline.append, {}), std::move(then));

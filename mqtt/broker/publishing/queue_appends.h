@@ -53,6 +53,9 @@ class QueueAppends final : public ReceiverKind {
     std::uint64_t route = 0;
     queue::Append append;  // The next Append to send. `messages[i]` belongs to `append.heads[i]`.
     std::vector<Message> messages;
+    // The size of the last Append, for which the next one reserves memory.
+    std::size_t last_messages = 0;
+    std::size_t last_bytes = 0;
     std::size_t calls = 0;      // unanswered calls
     std::uint64_t on_way = 0;   // bytes in unanswered calls, in `append`, and announced by expect()
     std::uint64_t room = 0;     // publishers are paused when on_way reaches this value
@@ -126,6 +129,7 @@ class QueueAppends final : public ReceiverKind {
     std::size_t bytes = 0;
     mqtt::TimeMs give_up_ms = 0;
     std::vector<Message> messages;
+    QueueCalls::Done done;
   };
 
   bool leaves_out(const Publish& publish, const dist::QueueReceiver& queue) const;

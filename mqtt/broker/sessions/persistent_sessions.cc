@@ -218,8 +218,10 @@ void PersistentSessions::collect(Connection& connection) {
   Session& session = connection.session();
   if (session.has_finished()) {
     const bool is_urgent = session.has_urgent_finish() && SKALD_GUARD(Guard::kDropTold);
-    for (const inbox::Seq seq : session.take_finished())
-      connection.persistent->finished.push_back(seq);
+    std::vector<inbox::Seq>& finished = connection.persistent->finished;
+    std::vector<inbox::Seq> more = session.take_finished();
+    if (finished.empty()) finished.swap(more);
+    finished.insert(finished.end(), more.begin(), more.end());
     for (const inbox::Unacknowledged& one : session.take_unacknowledged()) {
       connection.persistent->unacknowledged.push_back(one);
       consumers_.left_inbox(connection, one.first, one.second);
@@ -227,7 +229,7 @@ void PersistentSessions::collect(Connection& connection) {
     // Report sooner if the queue's limit is low. Otherwise finished messages would make the queue
     // look full.
     const std::size_t part = session.limits().max_queued_messages / 8;
-    if (is_urgent || connection.persistent->finished.size() >= std::min(kFinishAt, part)) {
+    if (is_urgent || finished.size() >= std::min(kFinishAt, part)) {
       tell(connection);
     } else {
       tell_sometime(connection);

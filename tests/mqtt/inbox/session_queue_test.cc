@@ -333,6 +333,34 @@ BOOST_AUTO_TEST_SUITE_END()
 
 BOOST_AUTO_TEST_SUITE(behind_bytes)
 
+BOOST_AUTO_TEST_CASE(a_wanted_sample_comes_from_the_next_command_with_a_name) {
+  Machine machine;
+  std::uint64_t stamp_us = kStart;
+  const auto sample_after = [&machine, &stamp_us](const Operation& operation) {
+    const std::string command = encode_command({{}, {operation}}, kLevelNow);
+    BOOST_REQUIRE(machine.apply({.stamp_us = ++stamp_us, .channel = {}}, command).ok());
+    return machine.take_sample();
+  };
+  BOOST_TEST(sample_after(attach(60)).empty());
+  machine.want_sample(7);
+  BOOST_TEST(sample_after(Tick{}).empty());
+  BOOST_TEST(sample_after(attach(60)) == inbox_prefix(kName));
+  BOOST_TEST(sample_after(attach(60)).empty());
+}
+
+BOOST_AUTO_TEST_CASE(a_prefix_has_ordered_names_of_any_length_and_content) {
+  for (const std::string& id :
+       {std::string("a"), std::string("\0a\0\1", 4), std::string(300, 'x')}) {
+    const Name name{"t", id};
+    std::string expected = tenant_prefix(hash_byte(name_hash(name)), name.tenant);
+    put_ordered(expected, id);
+    BOOST_CHECK(std::string_view(Prefix(name)) == expected);
+    const std::string key = session_key(expected);
+    const auto parsed = parse_key(key);
+    BOOST_CHECK(parsed.ok() && parsed->prefix == expected && parsed->hash == name_hash(name));
+  }
+}
+
 BOOST_AUTO_TEST_CASE(effects_are_taken_by_ticket_while_it_leads) {
   Machine machine;
   std::uint64_t stamp_us = kStart;
@@ -356,7 +384,7 @@ BOOST_AUTO_TEST_CASE(effects_are_taken_by_ticket_while_it_leads) {
   BOOST_TEST(machine.take(two[0].second).empty());
   const auto last = machine.take(four[0].second);
   BOOST_REQUIRE_EQUAL(last.size(), 1);
-  BOOST_TEST(std::get<Deliver>(last[0]).publication->payload() == "4");
+  BOOST_TEST(std::get<Deliver>(last[0].second).publication->payload() == "4");
   BOOST_TEST(machine.take(three[0].second).empty());
   const auto five = apply({{publication("5")}, {insert}});
   machine.leader_stopped();

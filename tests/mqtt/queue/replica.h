@@ -54,6 +54,7 @@ struct Replica {
     if (is_busy) writes.erase(writes.begin(), writes.begin() + Step::kWritesMax);
     for (const range::Write& write : writes) {
       if (write.kind == range::Write::Kind::put) {
+        SKALD_ASSERT(!write.is_new || !records.contains(write.key));
         records[write.key] = write.value;
       } else {
         records.erase(write.key);
