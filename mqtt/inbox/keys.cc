@@ -99,6 +99,12 @@ Name name_of(std::string_view prefix) {
   return name;
 }
 
+std::string tenant_of(std::string_view prefix) {
+  Reader reader(prefix);
+  reader.u8();
+  return reader.ordered();
+}
+
 std::string session_key(std::string_view prefix) { return with_tag(prefix, Tag::session, 0); }
 
 std::string queue_key(std::string_view prefix) { return with_tag(prefix, Tag::queue, 0); }

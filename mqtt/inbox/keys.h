@@ -90,6 +90,8 @@ inline std::string inbox_prefix(const Name& name) { return inbox_prefix(name, na
 std::string tenant_prefix(std::uint8_t hash, std::string_view tenant);
 /// The inverse of inbox_prefix(). Requires: `prefix` was made by it.
 Name name_of(std::string_view prefix);
+/// The same, but only the tenant.
+std::string tenant_of(std::string_view prefix);
 
 std::string session_key(std::string_view prefix);
 std::string queue_key(std::string_view prefix);

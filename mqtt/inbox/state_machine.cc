@@ -135,7 +135,7 @@ void StateMachine::refuse(Work& work, Result result, std::uint32_t target) {
 }
 
 UsageRef StateMachine::usage_of(const Session& session) {
-  return session.inbox != nullptr ? session.inbox->usage : usage_of(name_of(session.key()).tenant);
+  return session.inbox != nullptr ? session.inbox->usage : usage_of(tenant_of(session.key()));
 }
 
 void StateMachine::count_record(Session& session) {
