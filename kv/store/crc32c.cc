@@ -3,6 +3,7 @@
 #include <array>
 #include <bit>
 #include <cstring>
+#include <utility>
 
 namespace skald::store {
 namespace {
@@ -29,15 +30,46 @@ constexpr Tables make_tables() {
 constexpr Tables kTables = make_tables();
 
 #if defined(__x86_64__)
-/// Takes whole words from the front of `data`, several times as fast as the tables.
-[[gnu::target("sse4.2")]] std::uint32_t by_processor(std::string_view& data, std::uint64_t crc) {
-  const std::size_t size = data.size() / 8 * 8;
-  for (std::size_t at = 0; at < size; at += 8) {
-    std::uint64_t word = 0;
-    std::memcpy(&word, data.data() + at, 8);
-    crc = __builtin_ia32_crc32di(crc, word);
+constexpr std::size_t kStripeBytes = 128;
+
+/// For each byte of a checksum, what kStripeBytes zeros make of it.
+constexpr auto kBehindStripe = [] {
+  std::array<std::array<std::uint32_t, 256>, 4> t{};
+  for (std::uint32_t i = 0; i < 4 * 256; ++i) {
+    std::uint32_t crc = i % 256 << (8 * (i / 256));
+    for (std::size_t n = 0; n < kStripeBytes; ++n) crc = (crc >> 8) ^ kTables[0][crc & 0xff];
+    t[i / 256][i % 256] = crc;
   }
-  data.remove_prefix(size);
+  return t;
+}();
+
+std::uint32_t behind_stripe(std::uint64_t crc) {
+  return kBehindStripe[0][crc & 0xff] ^ kBehindStripe[1][(crc >> 8) & 0xff] ^
+         kBehindStripe[2][(crc >> 16) & 0xff] ^ kBehindStripe[3][(crc >> 24) & 0xff];
+}
+
+[[gnu::target("sse4.2")]] std::uint64_t add_word(std::uint64_t crc, const char* at) {
+  std::uint64_t word = 0;
+  std::memcpy(&word, at, 8);
+  return __builtin_ia32_crc32di(crc, word);
+}
+
+/// Takes whole words from the front of `data`, several times as fast as the tables. The instruction
+/// takes three cycles, but one can begin in each. So three stripes are summed at once, and combined.
+[[gnu::target("sse4.2")]] std::uint32_t by_processor(std::string_view& data, std::uint64_t crc) {
+  const char* at = data.data();
+  const char* const end = at + data.size();
+  for (; std::cmp_greater_equal(end - at, 3 * kStripeBytes); at += 3 * kStripeBytes) {
+    std::uint64_t second = 0, third = 0;
+    for (std::size_t i = 0; i < kStripeBytes; i += 8) {
+      crc = add_word(crc, at + i);
+      second = add_word(second, at + kStripeBytes + i);
+      third = add_word(third, at + 2 * kStripeBytes + i);
+    }
+    crc = behind_stripe(behind_stripe(crc) ^ second) ^ third;
+  }
+  for (; end - at >= 8; at += 8) crc = add_word(crc, at);
+  data = {at, end};
   return static_cast<std::uint32_t>(crc);
 }
 #endif
