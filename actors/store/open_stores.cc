@@ -38,7 +38,8 @@ Result<std::unique_ptr<store::DataStore>> open_data(const NodeState& node,
                                  {.path = {},
                                   .write_buffer_bytes = buffers.data,
                                   .table_bytes = buffers.table,
-                                  .open_files_max = node.descriptors.database_files});
+                                  .open_files_max = node.descriptors.database_files,
+                                  .indexes_blobs = kind == StoreKind::retain});
   }
   return store::DataStore::open(std::make_unique<store::MemoryEngine>(false));
 }

@@ -12,6 +12,21 @@ namespace skald::store {
 namespace {
 
 leveldb::Slice slice_of(std::string_view text) { return {text.data(), text.size()}; }
+std::string_view text_of(const leveldb::Slice& slice) { return {slice.data(), slice.size()}; }
+
+/// Enters the writes of a batch into an index.
+class Indexer final : public leveldb::WriteBatch::Handler {
+ public:
+  explicit Indexer(BlobIndex& index) : index_(index) {}
+
+  void Put(const leveldb::Slice& key, const leveldb::Slice& value) override {
+    index_.set(text_of(key), blob_address(text_of(value)));
+  }
+  void Delete(const leveldb::Slice& key) override { index_.set(text_of(key), std::nullopt); }
+
+ private:
+  BlobIndex& index_;
+};
 
 Result<std::optional<BlobAddress>> address_in(const Result<std::optional<std::string>>& value) {
   if (!value) return value.error();
@@ -57,7 +72,13 @@ struct Blobs::Draft {
 };
 
 std::string Blobs::path_of(std::uint64_t file) const {
-  return options_.path + "/" + std::to_string(file) + ".blob";
+  std::string path;
+  set_path(path, file);
+  return path;
+}
+
+void Blobs::set_path(std::string& path, std::uint64_t file) const {
+  path.assign(options_.path).append("/").append(std::to_string(file)).append(".blob");
 }
 
 // -- opening
@@ -76,8 +97,21 @@ Status Blobs::load() {
   return at->status().ok() ? Status() : database_.explain("read", at->status());
 }
 
+void Blobs::load_index() {
+  index_ = {};
+  if (!options_.indexes_blobs || ledger_.files().empty()) return;
+  leveldb::ReadOptions read = checked_read();
+  read.fill_cache = false;
+  const std::unique_ptr<leveldb::Iterator> at(database_.db().NewIterator(read));
+  for (at->SeekToFirst(); at->Valid(); at->Next())
+    index_.set(text_of(at->key()), blob_address(text_of(at->value())));
+  // LevelDB skips a block that it cannot read, and then shows the older values of its keys.
+  if (!at->status().ok()) index_ = {};
+}
+
 Status Blobs::open() {
   if (Status s = load(); !s) return s;
+  load_index();
   std::uint64_t bytes = 0;
   for (const auto& [number, file] : ledger_.files()) bytes += file.size;
   for (const auto& [number, file] : ledger_.files()) {
@@ -128,6 +162,27 @@ Result<std::string> Blobs::read(std::string_view key, const BlobAddress& address
   std::optional<std::string> value = record && record->key == key ? record->value() : std::nullopt;
   if (value) return std::move(*value);
   return database_.noted(bad_blob(path_of(address.file), address.offset));
+}
+
+std::vector<std::optional<BlobAddress>> Blobs::indexed(
+    std::span<const std::string_view> keys) const {
+  std::vector<std::optional<BlobAddress>> addresses;
+  addresses.reserve(keys.size());
+  const std::lock_guard lock(mutex_);
+  for (const std::string_view key : keys) addresses.push_back(index_.find(key));
+  return addresses;
+}
+
+std::optional<std::string_view> Blobs::try_read(std::string_view key, const BlobAddress& address,
+                                                Buffers& buffers) {
+  set_path(buffers.path, address.file);
+  buffers.record.resize(address.size);
+  if (database_.open_files().read(buffers.path, address.offset, buffers.record) != address.size)
+    return std::nullopt;
+  const std::optional<BlobRecord> record = BlobRecord::at(buffers.record);
+  if (!record || record->key != key) return std::nullopt;
+  if (!record->is_compressed) return record->stored;
+  return buffers.plain = record->value();
 }
 
 std::uint64_t Blobs::live_bytes(std::string_view begin, std::string_view end) const {
@@ -200,6 +255,8 @@ Status Blobs::commit(Draft& draft) {
   if (Status s = database_.write(draft.batch, false); !s) return s;
   lock.lock();
   ledger_.written();
+  if (Indexer indexer(index_); options_.indexes_blobs && !(index_.empty() && draft.file.empty()))
+    draft.batch.Iterate(&indexer);
   return {};
 }
 

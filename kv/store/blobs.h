@@ -16,6 +16,7 @@
 #include <string>
 #include <vector>
 
+#include "kv/store/blob_index.h"
 #include "kv/store/blob_ledger.h"
 #include "kv/store/database.h"
 #include "kv/store/disk_engine.h"
@@ -68,6 +69,19 @@ class Blobs {
   std::pair<const leveldb::Snapshot*, Pin> snapshot();
   Result<std::string> read(std::string_view key, const BlobAddress& address);
 
+  /// BlobIndex::find() for each key.
+  std::vector<std::optional<BlobAddress>> indexed(std::span<const std::string_view> keys) const;
+  /// Memory for a series of reads.
+  struct Buffers {
+    std::string path;
+    std::string record;
+    std::optional<std::string> plain;
+  };
+  /// Like read(), for an address that may be another key's. So a failure does not count as damage.
+  /// The value points into `buffers`.
+  std::optional<std::string_view> try_read(std::string_view key, const BlobAddress& address,
+                                           Buffers& buffers);
+
   std::uint64_t live_bytes(std::string_view begin, std::string_view end) const;
   /// The size of the files removed so far, less what was moved out of them.
   std::uint64_t freed_bytes() const { return freed_bytes_; }
@@ -77,7 +91,9 @@ class Blobs {
   struct Draft;
 
   std::string path_of(std::uint64_t file) const;
+  void set_path(std::string& path, std::uint64_t file) const;
   Status load();
+  void load_index();
   Pin begin_reading(bool also_later);
   void put_address(Draft& draft, std::string_view key, std::size_t offset);
   Status write_file(const Draft& draft);
@@ -91,6 +107,7 @@ class Blobs {
   std::mutex writing_;        // held for a whole batch; locked before mutex_
   mutable std::mutex mutex_;  // guards the following
   BlobLedger ledger_;
+  BlobIndex index_;                // empty without DiskEngineOptions::indexes_blobs
   std::uint64_t moved_bytes_ = 0;  // out of files that are still there
 };
 

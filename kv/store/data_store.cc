@@ -102,6 +102,21 @@ Result<std::optional<std::string>> DataStore::get(Space space, std::string_view 
   return engine_->get(physical_key(space, key));
 }
 
+void DataStore::get_each(std::span<const std::pair<Space, std::string>> keys, EachValue each) {
+  std::string all;  // the physical keys
+  for (const auto& [space, key] : keys) {
+    put_be32(all, space);
+    all.append(key);
+  }
+  std::vector<std::string_view> views;
+  views.reserve(keys.size());
+  for (std::string_view rest = all; const auto& [space, key] : keys) {
+    views.push_back(rest.substr(0, sizeof(space) + key.size()));
+    rest.remove_prefix(views.back().size());
+  }
+  engine_->get_each(views, each);
+}
+
 Result<DataCursor> DataStore::iterate(const Extents& extents) {
   Result<std::unique_ptr<EngineCursor>> cursor = engine_->cursor(nullptr);
   if (!cursor) return cursor.error();

@@ -111,6 +111,8 @@ class DataStore {
 
   Status write(const DataBatch& batch);
   Result<std::optional<std::string>> get(Space space, std::string_view key);
+  /// See Engine::get_each(). Each key comes with its space.
+  void get_each(std::span<const std::pair<Space, std::string>> keys, EachValue each);
   Result<DataCursor> iterate(const Extents& extents);
 
   std::vector<ReplicaRecord> replicas() const;

@@ -132,6 +132,26 @@ class DiskEngine final : public Engine {
     return std::optional(std::move(*blob));
   }
 
+  void get_each(std::span<const std::string_view> keys, EachValue each) override {
+    if (!status()) return;
+    const Blobs::Pin pin = blobs_.pin();
+    std::unique_lock lock(mutex_);  // a write leaves the caches only after the index has it
+    std::vector<std::optional<BlobAddress>> addresses = blobs_.indexed(keys);
+    for (std::size_t i = 0; i < keys.size(); ++i) {
+      if (cache_.find(keys[i]) || leaving_.find(keys[i])) addresses[i].reset();
+    }
+    lock.unlock();
+    Blobs::Buffers buffers;
+    for (std::size_t i = 0; i < keys.size(); ++i) {
+      const auto& address = addresses[i];
+      if (const auto blob = address ? blobs_.try_read(keys[i], *address, buffers) : std::nullopt) {
+        each(i, *blob);
+      } else if (const auto value = get(keys[i]); value.ok() && value->has_value()) {
+        each(i, **value);
+      }
+    }
+  }
+
   std::shared_ptr<EngineSnapshot> snapshot() override {
     static_cast<void>(write_back());  // after a failure, cursor() refuses to read the snapshot
     return std::make_shared<DiskSnapshot>(database_, blobs_.snapshot());

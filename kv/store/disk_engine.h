@@ -26,6 +26,8 @@ struct DiskEngineOptions {
   /// Fewer cost LevelDB little, and would make many small files.
   std::size_t blob_value_bytes = 1024;
   std::size_t blob_file_bytes = 256 << 10;
+  /// Keeps the addresses of all blobs in memory (blob_index.h), which speeds up get_each().
+  bool indexes_blobs = false;
   /// Called on any thread before a blob file is made; a failure prevents that.
   std::function<Status()> before_blob = [] { return Status(); };
 };

@@ -10,8 +10,11 @@
 // Thread-safe, except for `reopen`.
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -59,6 +62,9 @@ class EngineSnapshot {
   virtual ~EngineSnapshot() = default;
 };
 
+/// Takes the position of a key, and its value, which is valid during the call.
+using EachValue = absl::FunctionRef<void(std::size_t, std::string_view)>;
+
 class Engine {
  public:
   virtual ~Engine() = default;
@@ -66,6 +72,12 @@ class Engine {
   /// Applies all writes or none. They are visible when this returns, but become durable only later.
   virtual Status apply(std::vector<WriteView> writes) = 0;
   virtual Result<std::optional<std::string>> get(std::string_view key) = 0;
+  /// Like get() for many keys, at less cost. It skips a key that is absent or cannot be read.
+  virtual void get_each(std::span<const std::string_view> keys, EachValue each) {
+    for (std::size_t i = 0; i < keys.size(); ++i) {
+      if (const auto value = get(keys[i]); value.ok() && value->has_value()) each(i, **value);
+    }
+  }
   virtual std::shared_ptr<EngineSnapshot> snapshot() = 0;
   /// A cursor over `snapshot` of this engine, or over the present state if null.
   virtual Result<std::unique_ptr<EngineCursor>> cursor(const EngineSnapshot* snapshot) = 0;

@@ -99,6 +99,35 @@ BOOST_AUTO_TEST_CASE(flushes_alone_keep_the_files_level) {
   }
 }
 
+BOOST_AUTO_TEST_CASE(indexed_reads_follow_writes_moves_and_starts) {
+  World world;
+  world.options.indexes_blobs = true;
+  world.crash();
+  std::vector<std::string> keys;
+  for (int i = 0; i < 60; ++i) keys.push_back("key" + std::to_string(i));
+  const std::vector<std::string_view> views(keys.begin(), keys.end());
+  for (int step = 1; step <= 1000; ++step) {
+    const std::uint64_t number = world.random.below(keys.size());
+    if (world.random.one_in(4)) {
+      const std::string& key = keys[number];
+      const std::size_t size = world.random.one_in(2) ? 10 : kValueBytes;  // small, or compressed
+      const std::string& value = world.model[key] = std::to_string(step) + std::string(size, 'v');
+      BOOST_REQUIRE(world.engine->apply({{key, value}}).ok());
+    } else {
+      BOOST_REQUIRE((world.random.one_in(3) ? world.erase(number) : world.put(number)).ok());
+    }
+    if (step % 100 == 0) {
+      world.engine->limit_garbage(0);
+      BOOST_REQUIRE(world.engine->compact("a", "z").ok() && world.engine->flush().ok());
+    }
+    if (step % 300 == 0) world.crash();
+    Map found;
+    world.engine->get_each(
+        views, [&](std::size_t i, std::string_view value) { found.emplace(keys[i], value); });
+    BOOST_REQUIRE(found == world.model);
+  }
+}
+
 BOOST_AUTO_TEST_CASE(little_garbage_stays_unless_the_disk_needs_its_room) {
   World world;
   for (std::uint64_t i = 0; i < 100; ++i) BOOST_REQUIRE(world.put(i).ok());
@@ -219,7 +248,7 @@ BOOST_AUTO_TEST_CASE(the_format_changes_with_the_first_blob) {
 BOOST_AUTO_TEST_CASE(long_and_short_inputs_have_the_same_checksum) {
   Random random(1);
   std::string text;
-  for (std::uint32_t crc = 0; text.size() < 300;) {
+  for (std::uint32_t crc = 0; text.size() < 1200;) {
     text += static_cast<char>(random.below(256));
     crc = crc32c({&text.back(), 1}, crc);
     BOOST_REQUIRE_EQUAL(crc32c(text), crc);
