@@ -12,13 +12,13 @@ std::uint64_t RetainHold::hold(std::uint64_t session, mqtt::PublicationRef publi
   const std::uint64_t number = ++last_number_;
   retained_ += retained ? 1 : 0;
   WaitQueue& queue = queues_[session];
-  queue.held.push_back({.publication = std::move(publication),
-                        .session = session,
-                        .retains = retained,
-                        .number = number,
-                        .awaits = (retained ? 1U : 0U) + (options.accept ? 1U : 0U),
-                        .awaits_inbox = options.accept,
-                        .due_ms = options.due_ms});
+  queue.all.push_back({.publication = std::move(publication),
+                       .session = session,
+                       .retains = retained,
+                       .number = number,
+                       .awaits = (retained ? 1U : 0U) + (options.accept ? 1U : 0U),
+                       .awaits_inbox = options.accept,
+                       .due_ms = options.due_ms});
   pass_to_store(queue);
   return number;
 }
@@ -26,8 +26,9 @@ std::uint64_t RetainHold::hold(std::uint64_t session, mqtt::PublicationRef publi
 /// Queues the session's retained publishes for storing, in order. Stops at the first QoS 2 publish
 /// that the publisher's inbox has not yet accepted.
 void RetainHold::pass_to_store(WaitQueue& queue) {
-  auto next = std::ranges::upper_bound(queue.held, queue.passed, {}, &Held::number);
-  for (; next != queue.held.end() && !next->awaits_inbox; ++next) {
+  const std::span<Held> all = queue.held();
+  auto next = std::ranges::upper_bound(all, queue.passed, {}, &Held::number);
+  for (; next != all.end() && !next->awaits_inbox; ++next) {
     queue.passed = next->number;
     if (!next->retains || next->refused) continue;
     to_store_.emplace_back(Place{next->session, next->number, next->due_ms}, next->publication);
@@ -37,7 +38,7 @@ void RetainHold::pass_to_store(WaitQueue& queue) {
 RetainHold::Held& RetainHold::find(std::uint64_t session, std::uint64_t number) {
   const auto queue = queues_.find(session);
   SKALD_ASSERT(queue != queues_.end());
-  std::deque<Held>& all = queue->second.held;
+  const std::span<Held> all = queue->second.held();
   // Answers mostly come in order.
   const auto held = all.front().number == number
                         ? all.begin()
@@ -48,25 +49,34 @@ RetainHold::Held& RetainHold::find(std::uint64_t session, std::uint64_t number) 
 
 void RetainHold::release(std::uint64_t session, std::vector<Held>& ready) {
   const auto queue = queues_.find(session);
-  std::deque<Held>& all = queue->second.held;
-  while (!all.empty() && all.front().awaits == 0) {
-    retained_ -= all.front().retains ? 1 : 0;
-    ready.push_back(std::move(all.front()));
-    all.pop_front();
+  auto& all = queue->second.all;
+  std::size_t& released = queue->second.released;
+  for (; released < all.size() && all[released].awaits == 0; ++released) {
+    retained_ -= all[released].retains ? 1 : 0;
+    ready.push_back(std::move(all[released]));
   }
-  if (all.empty()) queues_.erase(queue);
+  if (released == all.size()) {
+    queues_.erase(queue);
+  } else if (released > all.size() / 2) {
+    all.erase(all.begin(), all.begin() + std::exchange(released, 0));
+  }
 }
 
 std::vector<mqtt::PublicationRef> RetainHold::take_to_store(std::uint64_t command) {
   SKALD_ASSERT(!to_store_.empty());
   std::vector<Place>& places = storing_[command];
   SKALD_ASSERT(places.empty());
-  std::vector<mqtt::PublicationRef> publications;
-  std::size_t bytes = 0;
-  while (!to_store_.empty()) {
-    auto& [place, publication] = to_store_.front();
+  std::size_t count = 0;
+  for (std::size_t bytes = 0; const auto& [place, publication] : to_store_) {
     bytes += publication->size_bytes();
-    if (!places.empty() && bytes > kBytesPerStore) break;
+    if (count > 0 && bytes > kBytesPerStore) break;
+    ++count;
+  }
+  std::vector<mqtt::PublicationRef> publications;
+  publications.reserve(count);
+  places.reserve(count);
+  while (places.size() < count) {
+    auto& [place, publication] = to_store_.front();
     places.push_back(place);
     publications.push_back(std::move(publication));
     to_store_.pop_front();
@@ -90,6 +100,7 @@ std::vector<RetainHold::Held> RetainHold::stored(std::uint64_t command,
   const std::vector<Place> places = std::move(found->second);
   storing_.erase(found);
   std::vector<Held> ready;
+  ready.reserve(places.size());
   for (std::size_t i = 0; i < places.size(); ++i) {
     Held& held = find(places[i].session, places[i].number);
     held.result = i < reply.results.size() ? reply.results[i] : retain::StoreResult::quota;
@@ -110,7 +121,7 @@ std::vector<RetainHold::Held> RetainHold::accepted(std::uint64_t session, std::u
   if (!ok && !held.refused) {
     // Refuse the later publishes, too: the client resends this one on another connection, and they
     // must not overtake it.
-    for (Held& later : queues_.at(session).held) {
+    for (Held& later : queues_.at(session).held()) {
       if (later.number < number) continue;
       later.refused = true;
       // This publish was never sent to the retain store, so it waits at most for the inbox's

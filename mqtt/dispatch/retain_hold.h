@@ -15,11 +15,13 @@
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
+#include <absl/container/inlined_vector.h>
 
 #include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -82,7 +84,11 @@ class RetainHold {
 
  private:
   struct WaitQueue {
-    std::deque<Held> held;     // the session's held publishes, oldest first
+    /// The session's held publishes, oldest first.
+    std::span<Held> held() { return {all.data() + released, all.size() - released}; }
+
+    absl::InlinedVector<Held, 1> all;  // most publishers have only one under way
+    std::size_t released = 0;          // so many at the front of `all` are no longer held
     std::uint64_t passed = 0;  // the Held::number of the last publish that pass_to_store() handled
   };
   struct Place {

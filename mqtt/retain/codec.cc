@@ -11,11 +11,16 @@ constexpr Format kCommand{3, "retain command"};
 constexpr Format kReply{4, "retain reply"};
 
 std::string encode_command(const Command& command, std::uint32_t level) {
+  std::string out;
   if (const auto* store = std::get_if<Store>(&command)) {
     const std::size_t count = store->publications.size();
     SKALD_ASSERT(count <= kMaxPublications && store->limits.size() <= count);
+    std::size_t bytes = 0;
+    for (const mqtt::PublicationRef& one : store->publications) bytes += one->size_bytes();
+    out.reserve(bytes);  // a publication is smaller on the wire than in memory
   }
-  return kCommand.encode(level, command_fields(command));
+  kCommand.append(out, level, command_fields(command));
+  return out;
 }
 Result<Command> decode_command(std::string_view bytes) {
   Command command;

@@ -78,32 +78,35 @@ StateMachine::Applied StateMachine::apply_store(const range::ApplyContext& conte
   Applied applied;
   number_ = std::max(number_, context.stamp_us);
   applied.reply.first_number = number_ + 1;
-  std::vector<std::string> keys;
+  std::vector<StoreResult>& results = applied.reply.results;
+  std::vector<range::Write>& writes = applied.writes;
+  results.reserve(command.publications.size());
+  writes.reserve(command.publications.size() + 1);
   auto will = command.wills.begin();
   for (const mqtt::PublicationRef& publication : command.publications) {
     ++number_;
-    const bool is_will = will != command.wills.end() && will->index == keys.size();
+    const bool is_will = will != command.wills.end() && will->index == results.size();
     const bool is_late =
         is_will && is_overtaken(*publication, will++->due_ms, context.stamp_us / 1000);
-    keys.push_back(record_key(publication->tenant(), publication->topic()));
-    applied.reply.results.push_back(is_late ? StoreResult::done
-                                            : store(publication, keys.back(), command));
-    if (applied.reply.results.back() == StoreResult::done) leave_tombstones(*publication);
+    writes.emplace_back().key = record_key(publication->tenant(), publication->topic());
+    results.push_back(is_late ? StoreResult::done : store(publication, writes.back().key, command));
+    if (results.back() == StoreResult::done) leave_tombstones(*publication);
   }
-  // Write only the final state of each topic.
-  std::set<std::string> cleared;
-  for (std::size_t i = 0; i < keys.size(); ++i) {
-    if (applied.reply.results[i] != StoreResult::done) continue;
+  // Write only the final state of each topic. The other writes lose their keys, and are removed.
+  std::set<std::string_view> cleared;
+  for (std::size_t i = 0; i < writes.size(); ++i) {
     const mqtt::Publication& publication = *command.publications[i];
-    const Entry* now = tries().find(publication.tenant(), publication.topic());
-    if (now == nullptr) {
-      if (!cleared.insert(keys[i]).second) continue;
-      applied.writes.push_back({range::Write::Kind::erase, std::move(keys[i]), {}});
-    } else if (now->number() == applied.reply.first_number + i) {
-      applied.writes.push_back(
-          {range::Write::Kind::put, std::move(keys[i]), record_value(publication, context.level)});
+    const bool is_done = results[i] == StoreResult::done;
+    const Entry* now = is_done ? tries().find(publication.tenant(), publication.topic()) : nullptr;
+    if (now != nullptr && now->number() == applied.reply.first_number + i) {
+      writes[i].value = record_value(publication, context.level);
+    } else if (is_done && now == nullptr && cleared.insert(writes[i].key).second) {
+      writes[i].kind = range::Write::Kind::erase;
+    } else {
+      writes[i].key.clear();
     }
   }
+  std::erase_if(writes, [](const range::Write& one) { return one.key.empty(); });
   tombstones_.take_writes(applied.writes);
   // Persist the number of the newest publish. It can run ahead of the commands' time stamps, so it
   // could not be derived from them after a restart.
