@@ -96,7 +96,7 @@ Handlers LoopActor::make_handlers() {
       [this](const EpochsLapsed& lapsed) { input([&] { broker_.on_lapsed(lapsed.epochs); }); },
       [this](const SessionStateFound& found) { input([&] { broker_.on_state(found); }); },
       [this](const MessagesFetched& fetched) { input([&] { broker_.on_fetched(fetched); }); },
-      [this](const RetainedRead& read) { input([&] { broker_.on_retained_read(read); }); },
+      [this](RetainedRead& read) { input([&] { broker_.on_retained_read(std::move(read)); }); },
       [this](const RouteAnswers& answers) { input([&] { broker_.on_routes(answers); }); },
       [this](const Handover& handover) { input([&] { broker_.on_batch(*handover.batch); }); },
       [this](const PeerFrames& frames) { input([&] { hear(frames); }); },

@@ -73,7 +73,7 @@ Handlers StoreActor::make_handlers() {
           [this](const SessionStateWanted& wanted) { service_.sessions()->ask(wanted); },
           [this](const FetchMessages& wanted) { service_.sessions()->ask(wanted); },
           [this](StreamQuestion& question) { service_.sessions()->ask(std::move(question)); },
-          [this](const RetainedRead& wanted) { service_.read(wanted); },
+          [this](RetainedRead& wanted) { service_.read(std::move(wanted)); },
           [this](const PassOn& pass) { service_.sessions()->pass_on(pass); },
           [this](const IntentsDone& done) { service_.sessions()->intents_done(done); },
           [this](const Evicted& evicted) { service_.sessions()->previous_gone(evicted); },

@@ -72,9 +72,9 @@ const config::Options& Broker::options() const { return self_->loop.node.options
 ConnectionHost& Broker::host() { return self_->host; }
 void Broker::on_inbox_replies(const Replies& replies) { self_->inputs.on_inbox_replies(replies); }
 void Broker::on_retain_replies(const Replies& replies) { self_->held.on_replies(replies); }
-void Broker::on_retained_read(const RetainedRead& read) {
+void Broker::on_retained_read(RetainedRead read) {
   read.session == RetainedRepeats::kReader ? self_->repeats.on_read(read)
-                                           : self_->feeds.on_read(read);
+                                           : self_->feeds.on_read(std::move(read));
 }
 void Broker::on_inbox_batch(const InboxBatch& inbox_batch) {
   self_->inputs.on_inbox_batch(inbox_batch);

@@ -90,7 +90,7 @@ class Broker {
 
   void on_inbox_replies(const Replies& replies);
   void on_retain_replies(const Replies& replies);
-  void on_retained_read(const RetainedRead& read);
+  void on_retained_read(RetainedRead read);
   void on_inbox_batch(const InboxBatch& inbox_batch);
   /// Reports that the old connection in a session takeover has closed.
   void on_gone(const Evicted& evicted);

@@ -74,7 +74,8 @@ const Entry* Feed::next(const SnapshotRef& now, std::string_view tenant, mqtt::T
       if (!again) last_ = walk_->next(steps);
       if (last_ == nullptr) break;
       // The disk has only the newest payload.
-      if (in != now && last_->is_on_disk()) last_ = now->find(tenant, (*last_)->topic());
+      if (in != now && last_->is_on_disk() && !in->shares(tenant, *now))
+        last_ = now->find(tenant, (*last_)->topic());
       if (last_ == nullptr || !is_owed(*last_, now_ms)) continue;
       Waiting& head = line_.front();
       more = again || head.wanted.limit == 0 || head.given++ < head.wanted.limit;

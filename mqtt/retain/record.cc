@@ -59,6 +59,18 @@ Result<mqtt::PublicationRef> decode_record(std::string_view key, std::string_vie
   return mqtt::Publication::make(stored.info, tenant, topic, stored.properties, stored.payload);
 }
 
+mqtt::PublicationRef whole_message(const Entry& entry, std::string_view value) {
+  StoredMessage stored;
+  if (!kRecord.read(value, stored)) return {};
+  const mqtt::PublicationInfo& info = entry->info();
+  if (stored.info.publisher != info.publisher || stored.info.sequence != info.sequence ||
+      stored.info.stamp_ms != info.stamp_ms || stored.payload.size() != entry.payload_bytes())
+    return {};
+  stored.info.retain = true;
+  return mqtt::Publication::make(stored.info, entry->tenant(), entry->topic(), stored.properties,
+                                 stored.payload);
+}
+
 std::string tombstone_key(const mqtt::Publication& publication, std::uint64_t session) {
   std::string key = record_key(publication.tenant(), "");
   put_ordered(key, publication.topic());

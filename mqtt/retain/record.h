@@ -8,6 +8,7 @@
 
 #include "config/base/result.h"
 #include "mqtt/publication.h"
+#include "mqtt/retain/entry.h"
 
 namespace skald::retain {
 
@@ -15,6 +16,9 @@ std::string record_key(std::string_view tenant, std::string_view topic);
 std::string record_value(const mqtt::Publication& publication, std::uint32_t level);
 /// The inverse of record_key() and record_value(). Fails on data that no command could have stored.
 Result<mqtt::PublicationRef> decode_record(std::string_view key, std::string_view value);
+/// The whole message of an entry, from the value of its topic's record. Null if that value is
+/// another message, or malformed.
+mqtt::PublicationRef whole_message(const Entry& entry, std::string_view value);
 
 /// The key of a tombstone (mqtt/tombstones.h) for a topic and a client. It sorts before the
 /// tenant's messages:

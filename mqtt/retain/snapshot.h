@@ -37,6 +37,10 @@ class RetainSnapshot {
   std::vector<mqtt::PublicationRef> match(std::string_view tenant, std::string_view filter) const;
   /// Returns the retained message of this topic, or null if it has none.
   const Entry* find(std::string_view tenant, std::string_view topic) const;
+  /// True if both snapshots share all messages of the tenant, as they do until one is changed.
+  bool shares(std::string_view tenant, const RetainSnapshot& other) const {
+    return tries_.find(tenant) == other.tries_.find(tenant);
+  }
 
  private:
   friend class RetainWalk;

@@ -22,7 +22,7 @@ class RetainService final : public Service {
   RetainService(const Options& options, store::DataStore& data, Node& node)
       : Service(options, data, node) {}
 
-  void read(const broker::RetainedRead& wanted) override;
+  void read(broker::RetainedRead wanted) override;
 
  private:
   std::shared_ptr<host::Replica> make_replica(std::shared_ptr<range::Range> range) override;

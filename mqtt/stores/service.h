@@ -59,7 +59,7 @@ class Service : protected host::Application {
   /// The handler of operators' changes. Null except in the dist store.
   virtual RecordWriter* record_writer() { return nullptr; }
   /// Reads payloads for a loop. Only the retain store does.
-  virtual void read(const broker::RetainedRead&) {}
+  virtual void read(broker::RetainedRead) {}
   /// The driver of bulk deletions. Null except in the dist store.
   virtual Cleanups* cleanups() { return nullptr; }
   /// The operations that the replicas have applied. 0 except in the inbox store.

@@ -289,7 +289,12 @@ class PersistentMap {
       unsigned next;
     };
 
-    void push(const Branch* branch) { path_[depth_++] = {branch, 0}; }
+    /// The nodes of a large map are rarely in the processor's cache, so all are loaded at once.
+    void push(const Branch* branch) {
+      for (unsigned i = 0, count = branch->count(depth_ * kBits); i < count; ++i)
+        __builtin_prefetch(branch->slots()[i].entry());
+      path_[depth_++] = {branch, 0};
+    }
 
     Slot first_;  // an entry that comes before those of path_
     unsigned depth_ = 0;

@@ -28,9 +28,12 @@ class RetainedCache {
   /// False while enough reads are under way.
   bool may_read() const { return reading_bytes_ < kReadingBytesMax; }
   void begin(const RetainedRead& read);
-  /// Keeps all messages of the answer, however large, at least until the next call.
-  void end(const RetainedRead& read, mqtt::TimeMs now_ms);
+  /// Takes all messages out of the answer. It keeps them, however large, at least until the next
+  /// answer.
+  void end(RetainedRead& read, mqtt::TimeMs now_ms);
   void tick(mqtt::TimeMs now_ms);
+  /// Drops all messages. Reads that are under way still count.
+  void clear();
   std::size_t bytes() const { return bytes_ + reading_bytes_; }
 
  private:

@@ -383,13 +383,16 @@ bool RetainedFeeds::waits_for_turn(Session& session, Owed& owed, codec::QoS qos,
 /// Asks for the payloads that the next `messages` lack, if any.
 void RetainedFeeds::read_ahead(const Session& session, Owed& owed, std::size_t messages) {
   std::vector<retain::Entry> entries;
+  entries.reserve(std::min(messages, kFeedPerRound));
   retain::Feed scout = owed.feed.scout(kFeedPerRound);
   for (std::size_t steps = kFeedStepsPerRound, bytes = 0; messages > 0 && bytes < kReadBytes;
        --messages) {
     const retain::Entry* entry = scout.next(retained_, session.tenant(), loop_.now_ms, steps);
     if (entry == nullptr) break;
     bytes += entry->whole_bytes();
-    if (cache_.find(*entry) == nullptr) entries.push_back(*entry);
+    if (cache_.find(*entry) != nullptr) continue;
+    entries.push_back(*entry);
+    owed.read_bytes += entry->whole_bytes();
   }
   owed.given = 0;
   owed.is_reading = !entries.empty();
@@ -402,18 +405,23 @@ void RetainedFeeds::read(std::uint64_t session, std::vector<retain::Entry> entri
 }
 
 /// The feed has a turn at once, before other reads displace its messages.
-void RetainedFeeds::on_read(const RetainedRead& read) {
+void RetainedFeeds::on_read(RetainedRead read) {
+  const auto owed = owed_.find(read.session);
+  // The start of so long a feed has left the cache, so only a concurrent feed could use the rest.
+  if (owed != owed_.end() && owed_.size() == 1 &&
+      owed->second.read_bytes > RetainedCache::kBytesMax)
+    cache_.clear();
+  const bool has_any = !read.messages.empty();
   cache_.end(read, loop_.now_ms);
   if (!ready_.empty()) send_more();
   if (read.session == 0) {
     reads_changed_ = false;
-    if (!read.messages.empty()) feed_changed();
+    if (has_any) feed_changed();
     return;
   }
-  const auto owed = owed_.find(read.session);
   if (owed == owed_.end()) return;
   owed->second.is_reading = false;
-  if (read.messages.empty() || !loop_.node.shared.leases().has_retained()) {
+  if (!has_any || !loop_.node.shared.leases().has_retained()) {
     waiting_.push_back(read.session);
   } else {
     serve(read.session);

@@ -75,7 +75,7 @@ class RetainedFeeds final : public MessageSource {
   /// Sends the next batch of retained messages to a few sessions. Call when Ready::feed is set.
   void round();
   void tick() override;
-  void on_read(const RetainedRead& read);
+  void on_read(RetainedRead read);
   void completed(const FeedWait& wait, const inbox::Completion& completion);
 
   const RetainedOrder& order() const { return order_; }
@@ -96,6 +96,7 @@ class RetainedFeeds final : public MessageSource {
     bool waits_for_client = false;         ///< which has not taken or acknowledged what it got
     bool is_in_inbox = false;    ///< some of its messages may still wait in the session's inbox
     std::size_t given = 0;       ///< messages since the last read
+    std::size_t read_bytes = 0;  ///< of all its reads
     mqtt::TimeMs moved_ms = 0;   ///< when it last made progress, or took a place
     mqtt::TimeMs pinned_ms = 0;  ///< since when `feed` pins a snapshot; 0: it does not
   };

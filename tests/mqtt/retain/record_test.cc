@@ -40,6 +40,16 @@ BOOST_AUTO_TEST_CASE(round_trip) {
   }
 }
 
+BOOST_AUTO_TEST_CASE(an_entry_gets_only_its_own_payload) {
+  const auto message = make({.payload = "first", .properties = "props"});
+  const Entry entry(message, 1, 1);
+  const auto whole = whole_message(entry, record_value(*message, 1));
+  BOOST_REQUIRE(entry.is_on_disk() && whole);
+  BOOST_CHECK(same(*whole, *message));
+  BOOST_CHECK(!whole_message(entry, record_value(*make({.payload = "later", .sequence = 2}), 1)));
+  BOOST_CHECK(!whole_message(entry, record_value(*message, 1) + "x"));
+}
+
 BOOST_AUTO_TEST_CASE(keys_sort_by_tenant_then_topic) {
   const char* const names[] = {"", "a", "a/", "a/b", "aa", "b"};
   for (const char* tenant : names) {
