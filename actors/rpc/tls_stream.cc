@@ -14,7 +14,7 @@
 namespace skald::actors {
 namespace {
 
-kj::Exception disconnected(const std::string& reason) {
+kj::Exception tls_ended(const std::string& reason) {
   return {kj::Exception::Type::DISCONNECTED, __FILE__, __LINE__, kj::str(reason.c_str())};
 }
 
@@ -49,7 +49,7 @@ class TlsStream final : public kj::AsyncIoStream {
       return send().then([reason]() -> kj::Promise<void> { return kj::cp(reason); });
     }
     return send().then([this] { return receive(); }).then([this](bool more) -> kj::Promise<void> {
-      if (!more) return disconnected("the connection ended during the TLS handshake");
+      if (!more) return tls_ended("the connection ended during the TLS handshake");
       return handshake();
     });
   }
@@ -128,7 +128,7 @@ class TlsStream final : public kj::AsyncIoStream {
       reason.append(": ").append(X509_verify_cert_error_string(verified));
     }
     ERR_clear_error();
-    return disconnected(reason);
+    return tls_ended(reason);
   }
 
   kj::Own<kj::AsyncIoStream> inner_;
