@@ -44,14 +44,13 @@ kj::Promise<void> Call::connect(Channel channel) {
   return resolved_->connect()
       .then([this](kj::Own<kj::AsyncIoStream> bytes) {
         has_reached_ = true;
-        std::string remote = remote_address(*bytes);
-        return caller_.secure({kj::mv(bytes), std::move(remote), {}});
+        return caller_.secure(kj::mv(bytes));
       })
-      .then([this, channel](Stream stream) { return greet(channel, kj::mv(stream)); });
+      .then([this, channel](kj::Own<Socket> socket) { return greet(channel, kj::mv(socket)); });
 }
 
-kj::Promise<void> Call::greet(Channel channel, Stream stream) {
-  connection_ = kj::heap<Connection>(kj::mv(stream));
+kj::Promise<void> Call::greet(Channel channel, kj::Own<Socket> socket) {
+  connection_ = kj::heap<Connection>(kj::mv(socket));
   greeting_ = true;
   auto request = connection_->handshake().helloRequest();
   write_hello(caller_.ours(), request.initHello());

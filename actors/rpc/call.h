@@ -34,8 +34,8 @@ class Call {
    public:
     virtual ~Caller() = default;
     virtual kj::Network& network() = 0;
-    /// Adds TLS to the stream if this node has a certificate.
-    virtual kj::Promise<Stream> secure(Stream stream) = 0;
+    /// Takes over the stream, and adds TLS if this node has a certificate.
+    virtual kj::Promise<kj::Own<Socket>> secure(kj::Own<kj::AsyncIoStream> stream) = 0;
     virtual gossip::Hello ours() = 0;
     /// Returns the node's Peer, or null if we may not talk to it; `result` then says why.
     virtual Peer* meet(const gossip::Hello& theirs, const Connection& connection,
@@ -60,7 +60,7 @@ class Call {
 
  private:
   kj::Promise<void> connect(Channel channel);
-  kj::Promise<void> greet(Channel channel, Stream stream);
+  kj::Promise<void> greet(Channel channel, kj::Own<Socket> socket);
   kj::Promise<void> greeted(Channel channel, schema::Handshake::HelloResults::Reader answer);
   kj::Promise<void> open(Channel channel);
   kj::Promise<void> opened(Channel channel, schema::Handshake::OpenResults::Reader answer);

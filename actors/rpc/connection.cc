@@ -1,10 +1,5 @@
 #include "actors/rpc/connection.h"
 
-#include <netdb.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-#include <sys/socket.h>
-
 #include <algorithm>
 
 namespace skald::actors {
@@ -22,37 +17,15 @@ std::string brief(const kj::Exception& exception) {
   return text.substr(0, end) + (reason.empty() ? "" : ": " + reason);
 }
 
-std::string remote_address(kj::AsyncIoStream& stream) {
-  sockaddr_storage address = {};
-  kj::uint length = sizeof address;
-  char host[NI_MAXHOST];
-  char port[NI_MAXSERV];
-  const auto failed = kj::runCatchingExceptions(
-      [&] { stream.getpeername(reinterpret_cast<sockaddr*>(&address), &length); });
-  if (failed != nullptr ||
-      getnameinfo(reinterpret_cast<const sockaddr*>(&address), length, host, sizeof host, port,
-                  sizeof port, NI_NUMERICHOST | NI_NUMERICSERV) != 0) {
-    return "unknown";
-  }
-  return std::string(host) + ":" + port;
-}
-
-Connection::Connection(Stream stream)
-    : stream_(kj::mv(stream)),
-      network_(*stream_.bytes, capnp::rpc::twoparty::Side::CLIENT),
+Connection::Connection(kj::Own<Socket> socket)
+    : socket_(kj::mv(socket)),
+      network_(*socket_, capnp::rpc::twoparty::Side::CLIENT),
       rpc_(capnp::makeRpcClient(network_)) {}
 
-Connection::Connection(Stream stream, schema::Handshake::Client handshake)
-    : stream_(kj::mv(stream)),
-      network_(*stream_.bytes, capnp::rpc::twoparty::Side::SERVER),
+Connection::Connection(kj::Own<Socket> socket, schema::Handshake::Client handshake)
+    : socket_(kj::mv(socket)),
+      network_(*socket_, capnp::rpc::twoparty::Side::SERVER),
       rpc_(capnp::makeRpcServer(network_, kj::mv(handshake))) {}
-
-bool Connection::is_retransmitting() {
-  tcp_info info = {};
-  kj::uint length = sizeof info;
-  stream_.bytes->getsockopt(IPPROTO_TCP, TCP_INFO, &info, &length);
-  return info.tcpi_retransmits > 0 || info.tcpi_probes > 0;
-}
 
 schema::Handshake::Client Connection::handshake() {
   return rpc_.bootstrap(network_.getPeerVatId()).castAs<schema::Handshake>();

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <capnp/rpc-twoparty.h>
-#include <kj/async-io.h>
 #include <kj/exception.h>
 #include <openssl/ssl.h>
 
@@ -16,25 +15,15 @@
 
 namespace skald::actors {
 
-/// A connection before RPC begins on it.
-struct Stream {
-  kj::Own<kj::AsyncIoStream> bytes;
-  std::string remote;        ///< "10.0.0.7:41852"
-  const SSL* tls = nullptr;  ///< owned by `bytes`; null: no TLS
-};
-
 /// The error message, without the library's source locations.
 std::string brief(const kj::Exception& exception);
-
-/// Returns an address such as "10.0.0.7:41852", or "unknown".
-std::string remote_address(kj::AsyncIoStream& stream);
 
 class Connection {
  public:
   /// An outgoing connection: the other node serves the Handshake.
-  explicit Connection(Stream stream);
+  explicit Connection(kj::Own<Socket> socket);
   /// An incoming connection: this node serves `handshake`.
-  Connection(Stream stream, schema::Handshake::Client handshake);
+  Connection(kj::Own<Socket> socket, schema::Handshake::Client handshake);
 
   /// Returns the other node's Handshake interface. Requires: this node has dialled the connection.
   schema::Handshake::Client handshake();
@@ -42,15 +31,14 @@ class Connection {
   /// The exception of a failed RPC call is not reliable for that, because other failures have the
   /// same type.
   kj::Promise<void> ended() { return network_.ended(); }
-  void compress() { network_.compress(); }
-  /// True while TCP repeats what the other machine has not acknowledged.
-  bool is_retransmitting();
-  const std::string& remote() const { return stream_.remote; }
+  VatNetwork& network() { return network_; }
+  bool is_retransmitting() const { return socket_->is_retransmitting(); }
+  const std::string& remote() const { return socket_->remote(); }
   /// Returns null without TLS.
-  const SSL* tls() const { return stream_.tls; }
+  const SSL* tls() const { return socket_->tls(); }
 
  private:
-  Stream stream_;
+  kj::Own<Socket> socket_;
   VatNetwork network_;
   capnp::RpcSystem<capnp::rpc::twoparty::VatId> rpc_;
 };

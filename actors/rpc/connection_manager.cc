@@ -11,7 +11,6 @@
 #include "actors/process/log.h"
 #include "actors/rpc/hello_codec.h"
 #include "actors/rpc/rpc_messages.h"
-#include "actors/rpc/tls_stream.h"
 #include "kv/timing.h"
 
 namespace skald::actors {
@@ -20,6 +19,11 @@ namespace {
 using Outcome = gossip::AddressBook::Outcome;
 
 constexpr std::size_t kMaxSaid = 1000;
+
+kj::Promise<kj::Own<Socket>> with_tls(kj::Own<Socket> socket, SSL_CTX* context, Socket::Side side) {
+  kj::Promise<void> handshake = socket->secure(context, side);
+  return handshake.then([socket = kj::mv(socket)]() mutable { return kj::mv(socket); });
+}
 
 }  // namespace
 
@@ -158,9 +162,13 @@ gossip::Hello ConnectionManager::ours() {
   return hello;
 }
 
-kj::Promise<Stream> ConnectionManager::secure(Stream stream) {
-  if (tls_ == nullptr) return kj::mv(stream);
-  return with_tls(kj::mv(stream), tls_.get(), TlsSide::dialling);
+kj::Own<Socket> ConnectionManager::socket_of(kj::Own<kj::AsyncIoStream> stream) {
+  return kj::heap<Socket>(loop().io().unixEventPort, kj::mv(stream));
+}
+
+kj::Promise<kj::Own<Socket>> ConnectionManager::secure(kj::Own<kj::AsyncIoStream> stream) {
+  if (tls_ == nullptr) return socket_of(kj::mv(stream));
+  return with_tls(socket_of(kj::mv(stream)), tls_.get(), Socket::Side::dialling);
 }
 
 Peer* ConnectionManager::meet(const gossip::Hello& theirs, const Connection& connection,
@@ -313,10 +321,11 @@ bool ConnectionManager::is_news(const std::string& whom, const std::string& text
 }
 
 void ConnectionManager::accept() {
-  tasks_->add(receiver_->accept().then(
-      [this](kj::Own<kj::AsyncIoStream> stream) {
-        std::string remote = remote_address(*stream);
-        admit({kj::mv(stream), std::move(remote), {}});
+  auto accepted = receiver_->accept().then(
+      [this](kj::Own<kj::AsyncIoStream> stream) { return socket_of(kj::mv(stream)); });
+  tasks_->add(accepted.then(
+      [this](kj::Own<Socket> socket) {
+        admit(kj::mv(socket));
         accept();
       },
       [this](kj::Exception&& exception) {
@@ -329,19 +338,19 @@ void ConnectionManager::accept() {
       }));
 }
 
-void ConnectionManager::admit(Stream stream) {
+void ConnectionManager::admit(kj::Own<Socket> socket) {
   if (inbound_.size() >= guests_max_) return;
   const std::uint64_t number = ++last_inbound_id_;
   Inbound& inbound_id = inbound_[number];
   inbound_id.since_us = loop().awake_us();
   if (tls_ == nullptr) {
-    admitted(number, kj::mv(stream));
+    admitted(number, kj::mv(socket));
     return;
   }
-  const std::string remote = stream.remote;
+  const std::string remote = socket->remote();
   inbound_id.handshake =
-      with_tls(kj::mv(stream), tls_.get(), TlsSide::accepting)
-          .then([this, number](Stream secured) { admitted(number, kj::mv(secured)); },
+      with_tls(kj::mv(socket), tls_.get(), Socket::Side::accepting)
+          .then([this, number](kj::Own<Socket> secured) { admitted(number, kj::mv(secured)); },
                 [this, remote](kj::Exception&& exception) {
                   const std::string host = remote.substr(0, remote.rfind(':'));
                   const std::string reason = brief(exception);
@@ -354,9 +363,9 @@ void ConnectionManager::admit(Stream stream) {
           .eagerlyEvaluate(nullptr);
 }
 
-void ConnectionManager::admitted(std::uint64_t inbound_id, Stream stream) {
+void ConnectionManager::admitted(std::uint64_t inbound_id, kj::Own<Socket> socket) {
   inbound_.at(inbound_id).connection =
-      kj::heap<Connection>(kj::mv(stream), kj::heap<HandshakeServer>(*this, inbound_id));
+      kj::heap<Connection>(kj::mv(socket), kj::heap<HandshakeServer>(*this, inbound_id));
 }
 
 /// Resolves `domain`, and adds each resulting address as a node to dial.

@@ -68,7 +68,7 @@ class ConnectionManager final : public KjPinned,
   // Implementation of Call::Caller.
   kj::Network& network() override { return loop().io().provider->getNetwork(); }
   gossip::Hello ours() override;
-  kj::Promise<Stream> secure(Stream stream) override;
+  kj::Promise<kj::Own<Socket>> secure(kj::Own<kj::AsyncIoStream> stream) override;
   Peer* meet(const gossip::Hello& theirs, const Connection& connection,
              CallResult& result) override;
   std::uint64_t new_pair() override { return random_.next() | 1; }
@@ -77,8 +77,9 @@ class ConnectionManager final : public KjPinned,
   void taskFailed(kj::Exception&& exception) override;
   void note(const config::Endpoint& called, const CallResult& result);
   void accept();
-  void admit(Stream stream);
-  void admitted(std::uint64_t inbound_id, Stream stream);
+  kj::Own<Socket> socket_of(kj::Own<kj::AsyncIoStream> stream);
+  void admit(kj::Own<Socket> socket);
+  void admitted(std::uint64_t inbound_id, kj::Own<Socket> socket);
   Peer* peer_of(const gossip::Hello& theirs);
   void judge(Peer& peer, const gossip::Hello& theirs);
   void learn(const gossip::Hello& theirs);

@@ -172,7 +172,7 @@ void Peer::adopt(Channel channel, std::uint64_t pair, kj::Own<Connection> connec
   ChannelLink& one = link_of(*pair_, channel);
   pair_->tasks->add(connection->ended().then([this, pair] { lose(pair, "the connection ended"); }));
   // The control channel carries the same few numbers again and again, and no data of clients.
-  if (channel == Channel::control) connection->compress();
+  if (channel == Channel::control) connection->network().compress();
   one.connection = kj::mv(connection);
   one.link = kj::mv(link);
   one.answered_us = loop().awake_us();

@@ -1,25 +1,27 @@
 // The transport under Cap'n Proto's RPC system, for one connection between two nodes ("vats").
 //
 // It speaks the same bytes as capnp::TwoPartyVatNetwork. That class writes each message separately
-// and reads it in two or three parts, each with its own promises and system call. A call takes
-// three messages: the call, its return, and the confirmation of the return. This class sends all
-// messages of one event loop turn together, and reads all available input at once. Large segments
-// are not copied.
+// and reads it in two or three parts, each with its own promises and system call. This class sends
+// all messages of one event loop turn together, and reads all available input at once. It also
+// lets the calls of Link.push go past the library (pushes.h).
 //
 // After compress(), the messages of one write may travel as one block: u32 0xFFFFFFFF in place of
 // the number of segments, u32 size, and that many bytes of Snappy, padded to a word.
 //
-// Peer limits the calls in flight, and thereby the queue of outgoing messages. Any error ends the
-// connection. Used only on the RPC thread.
+// Pushes limits the calls in flight, and thereby the output that waits. Any error ends the
+// connection. Used only on the RPC thread, except for write() and called_link().
 #pragma once
 
 #include <capnp/rpc-twoparty.h>
-#include <kj/async-io.h>
-#include <kj/vector.h>
+#include <capnp/rpc.capnp.h>
 
+#include <atomic>
 #include <cstddef>
-#include <deque>
+#include <functional>
+#include <mutex>
 #include <string>
+
+#include "actors/rpc/socket.h"
 
 namespace skald::actors {
 
@@ -29,21 +31,37 @@ class VatNetwork final : public capnp::TwoPartyVatNetworkBase,
   using Connection = capnp::TwoPartyVatNetworkBase::Connection;
   using Side = capnp::rpc::twoparty::Side;
   using VatId = capnp::rpc::twoparty::VatId;
+  /// Returns true if it has handled the message, which the library then never sees. An exception
+  /// ends the connection.
+  using Filter = std::function<bool(capnp::rpc::Message::Reader)>;
 
   /// Limits on an incoming message. They must never shrink, because a receiver with a smaller limit
-  /// than the sender's would close the connection. Our calls stay far below (Peer::kCallBytes).
+  /// than the sender's would close the connection. Our calls stay far below (Pushes::kCallBytes).
   static constexpr std::size_t kMessageBytesMax = 64 << 20;
   static constexpr std::size_t kSegmentsMax = 511;
 
-  /// `stream` must outlive this object, and this object its RpcSystem.
-  VatNetwork(kj::AsyncIoStream& stream, Side side);
+  /// `socket` must outlive this object, and this object its RpcSystem.
+  VatNetwork(Socket& socket, Side side);
   ~VatNetwork() noexcept(false);
 
   /// Fulfilled when the connection has failed, or either side has closed it.
   kj::Promise<void> ended() { return ended_.addBranch(); }
 
-  /// Requires: the other end reads compressed blocks.
+  /// Requires: the other end reads compressed blocks, and no other thread writes yet.
   void compress() { compresses_ = true; }
+  void set_filter(Filter filter) { filter_ = std::move(filter); }
+
+  /// Calls `append` with the output, to which it may add whole messages, and then sends all of it.
+  /// Returns false if a rest waits for send_rest(). Thread-safe.
+  template <class Append>
+  bool write(Append append) {
+    const std::lock_guard lock(mutex_);
+    append(out_);
+    return send_output();
+  }
+  void send_rest() { socket_.send_rest(); }
+  /// The number of the other node's Link, as the library has last used it in a call.
+  std::uint32_t called_link() const { return called_link_.load(std::memory_order_relaxed); }
 
   VatId::Reader getPeerVatId() override { return peer_.getRoot<VatId>(); }
   kj::Maybe<kj::Own<Connection>> connect(VatId::Reader) override { return as_connection(); }
@@ -52,35 +70,38 @@ class VatNetwork final : public capnp::TwoPartyVatNetworkBase,
  private:
   class Outgoing;
   using Received = kj::Maybe<kj::Own<capnp::IncomingRpcMessage>>;
+  using Words = kj::ArrayPtr<const capnp::word>;
 
   kj::Own<capnp::OutgoingRpcMessage> newOutgoingMessage(unsigned first_segment_words) override;
   kj::Promise<Received> receiveIncomingMessage() override;
   kj::Promise<void> shutdown() override;
 
   kj::Own<Connection> as_connection() { return {this, kj::NullDisposer::instance}; }
-  void send(kj::Own<Outgoing> message);
-  kj::Promise<void> flush();
-  kj::Promise<Received> parse(kj::Array<capnp::word> words, bool is_block);
+  Words next_message();
+  void make_room(std::size_t words);
+  void send(capnp::MessageBuilder& message);
+  void flush();
+  bool send_output();
 
-  kj::AsyncIoStream& stream_;
+  Socket& socket_;
   capnp::MallocMessageBuilder peer_{4};
   bool may_accept_;
   kj::Own<kj::PromiseFulfiller<void>> end_;
   kj::ForkedPromise<void> ended_ = nullptr;
+  Filter filter_;
 
   kj::Array<capnp::word> in_;
   std::size_t in_begin_ = 0;  // the unparsed bytes of in_; they begin at a word boundary
   std::size_t in_end_ = 0;
-  std::deque<kj::Array<capnp::word>> unpacked_;  // the further messages of a compressed block
-  bool compresses_ = false;
+  kj::Array<capnp::word> block_;  // the messages of a compressed block
+  Words block_rest_;              // those that are not parsed yet
 
-  std::deque<kj::Own<Outgoing>> queued_;
-  // The write in progress: its messages, copies of their small parts, and what the stream writes.
-  kj::Vector<kj::Own<Outgoing>> leaving_;
-  std::string copied_;
-  kj::Vector<kj::ArrayPtr<const kj::byte>> pieces_;
-  bool flushes_ = false;                       // flush() is scheduled, running, or has failed
-  kj::Promise<void> writing_ = kj::READY_NOW;  // declared last: uses the other members
+  bool compresses_ = false;
+  std::atomic<std::uint32_t> called_link_ = 0;
+  std::mutex mutex_;
+  std::string out_;                             // guarded by mutex_
+  bool flushes_ = false;                        // flush() is scheduled
+  kj::Promise<void> flushing_ = kj::READY_NOW;  // declared last: uses the other members
 };
 
 }  // namespace skald::actors

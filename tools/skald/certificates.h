@@ -1,5 +1,5 @@
 // Makes and reads certificates and revocation lists: those with which the nodes of a cluster
-// authenticate each other (actors/rpc/tls_stream.h), and those between nodes and their clients.
+// authenticate each other (actors/rpc/socket.h), and those between nodes and their clients.
 //
 // All of them are PEM text. They are backdated by an hour, for machines whose clocks differ.
 #pragma once
