@@ -167,6 +167,9 @@ StatList peer_stats(const PeerStats& peer) {
 StatList channel_stats(const ChannelStats& channel) {
   return {
       {"skald_peer_sent_frames_total", "messages sent to the other node", channel.frames_sent},
+      {"skald_peer_sent_rpc_messages_total",
+       "calls that carry messages to the other node, and the returns and finishes of such calls",
+       channel.messages_sent},
       {"skald_peer_sent_bytes_total", "bytes sent to the other node", channel.bytes_sent},
       {"skald_peer_received_frames_total", "messages received from the other node",
        channel.frames_received},

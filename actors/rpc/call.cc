@@ -85,7 +85,7 @@ kj::Promise<void> Call::open(Channel channel) {
   auto request = connection_->handshake().openRequest();
   request.setChannel(static_cast<std::uint8_t>(channel));
   request.setPair(pair_);
-  request.setLink(peer_->serve(channel, pair_));
+  request.setLink(peer_->serve(channel, pair_, *connection_));
   return request.send().then([this, channel](auto&& answer) { return opened(channel, answer); });
 }
 

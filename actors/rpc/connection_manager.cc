@@ -70,7 +70,7 @@ class ConnectionManager::HandshakeServer final : public schema::Handshake::Serve
       context.getResults().setRefused("another pair of connections takes precedence");
       return kj::READY_NOW;
     }
-    context.getResults().setLink(peer.serve(channel, pair));
+    context.getResults().setLink(peer.serve(channel, pair, *found->second.connection));
     peer.adopt(channel, pair, kj::mv(found->second.connection), params.getLink());
     manager_.hello_changed_ = true;  // announce the newly connected member
     manager_.inbound_.erase(found);

@@ -7,7 +7,7 @@ rpc_lib = static_library('skald_rpc',
   files('call.cc', 'connection.cc', 'relays.cc', 'gossip_codec.cc',
         'hello_codec.cc', 'kj_loop.cc', 'send_queue.cc', 'send_queues.cc', 'peer.cc',
         'rpc_network.cc', 'connection_manager.cc', 'socket.cc', 'vat_network.cc',
-        'push_codec.cc'),
+        'push_codec.cc', 'pushes.cc'),
   node_schema[0], node_schema[1], include_directories: root, implicit_include_directories: false,
   cpp_args: ['-DCAF_ENABLE_TYPE_ID_CHECKS', large_unit],
   dependencies: [actors_dependencies, gossip, capnp_rpc, dependency('snappy')])

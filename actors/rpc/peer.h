@@ -1,17 +1,17 @@
 // Manages the two connections to one other node. It makes the RPC calls on them, and checks that
 // the node still answers.
 //
-// Peer is a CAF actor pinned to the RPC thread. Senders queue frames on its SendQueue and wake it
-// with one message per burst. It then batches the queued frames into few RPC calls. The connection
-// manager runs on the same thread, and passes connections to the Peer by direct function calls.
+// Peer is a CAF actor pinned to the RPC thread. Senders queue frames on its SendQueue, and wake it
+// only for those that they cannot send themselves (pushes.h). The connection manager runs on the
+// same thread, and passes connections to the Peer by direct function calls.
 #pragma once
 
+#include <absl/container/flat_hash_set.h>
 #include <kj/async.h>
 
 #include <array>
 #include <cstdint>
 #include <functional>
-#include <list>
 #include <map>
 #include <memory>
 #include <optional>
@@ -21,6 +21,7 @@
 
 #include "actors/rpc/connection.h"
 #include "actors/rpc/kj_loop.h"
+#include "actors/rpc/pushes.h"
 #include "actors/rpc/send_queues.h"
 #include "gossip/hello.h"
 #include "gossip/link_flow.h"
@@ -30,10 +31,6 @@ namespace skald::actors {
 
 class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
  public:
-  /// Limit on the frame bytes in one call; a larger frame is sent in pieces. On a thin link,
-  /// gossip::LinkFlow sets a lower one.
-  static constexpr std::size_t kCallBytes = 1 << 20;
-
   /// Callbacks by which the peer notifies the connection manager.
   struct Reports {
     /// Called when the other node has sent a changed hello.
@@ -64,16 +61,16 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
   /// helps only if the network has lost packets; a busy node would just lose what is on its way.
   bool is_stalled() const;
   /// The part of a silence that the distance explains. Requires: is_connected().
-  std::uint64_t allowance_us() const { return pair_->flow.allowance_us(); }
+  std::uint64_t allowance_us() const { return pair_->pushes->flow().allowance_us(); }
   /// True if the node answers in time and the bulk channel has been quiet lately.
   bool is_idle() const;
 
   /// Called when the other node begins a new pair of connections (control and bulk) with the id
   /// `pair`. If the new pair takes precedence, closes the previous one and returns true.
   bool accept(std::uint64_t pair);
-  /// Creates the RPC object that the other node calls on one connection. `pair` is the id that the
+  /// Creates the RPC object that the other node calls on `connection`. `pair` is the id that the
   /// control and bulk connections share.
-  schema::Link::Client serve(Channel channel, std::uint64_t pair);
+  schema::Link::Client serve(Channel channel, std::uint64_t pair, Connection& connection);
   /// Takes over the control or bulk connection with the id `pair`. The node counts as connected
   /// once both are adopted.
   void adopt(Channel channel, std::uint64_t pair, kj::Own<Connection> connection,
@@ -99,45 +96,40 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
  private:
   class LinkServer;
 
-  using PushResponse = capnp::Response<schema::Link::PushResults>;
-  using Pieces = std::list<std::vector<SendQueue::Piece>>;
   struct ChannelLink {
-    /// The payloads of the calls in flight, kept until each call is answered. `connection` sends
-    /// directly from these buffers, and may do so even after a call has failed. So this member is
-    /// declared first, to outlive `connection`.
-    Pieces pieces;
     kj::Own<Connection> connection;
     schema::Link::Client link = nullptr;
     std::uint64_t answered_us = 0;
     bool pinging = false;
-    std::size_t calls = 0;                // number of our calls that are not answered yet
-    bool is_full = false;                 // sending is paused until a call is answered
-    std::map<Port, std::string> partial;  // the pieces of large frames received so far
-    // We delay answering the other node's calls, and confirming its answers, until a later call.
-    // Each separate message would wake that node.
-    std::vector<kj::Own<kj::PromiseFulfiller<void>>> unanswered;  // the other node's calls
-    std::size_t unanswered_bytes = 0;
-    /// Responses to our calls. Releasing one tells the other node that it may forget the call.
-    std::vector<std::shared_ptr<const void>> read;
+    /// The response to the last ping. Releasing it sends a Finish, so it waits for the next ping.
+    std::optional<capnp::Response<schema::Link::PingResults>> pinged;
+    std::map<Port, std::string> partial;         // the pieces of large frames received so far
+    absl::flat_hash_set<QuestionId> unfinished;  // the other node's calls of push
   };
   using Source = std::pair<NodeId, Port>;
+  /// The frames for one port that arrived in one RPC call.
+  struct Arrived {
+    Source source;
+    std::vector<std::string> frames{};
+    bool may_wait = true;
+  };
   struct Pair {
+    ~Pair() { pushes->close(); }
+
     std::uint64_t id = 0;
     bool is_whole = false;
     bool is_leaving = false;  // the other node has said goodbye
     std::uint64_t since_us = 0;
-    std::uint64_t measured_us = 0;    // the time of the last ping on the control channel
-    gossip::LinkFlow flow;            // of the bulk channel
-    std::uint64_t oldest_age_us = 0;  // of our unconfirmed bulk frames, at the last tick
+    std::uint64_t measured_us = 0;  // the time of the last ping on the control channel
+    std::shared_ptr<Pushes> pushes;
     gossip::PeakDelay our_delay;
     gossip::PeakDelay their_delay;
     std::array<ChannelLink, kChannels> channel_links;
     /// Frames that arrived before both connections were ready on our side. That happens when the
     /// other node finishes its setup first. connected() delivers them.
-    std::vector<std::pair<Source, std::vector<std::string>>> early;
-    // Answers withheld until the actors' mailboxes have room.
-    std::vector<kj::Own<kj::PromiseFulfiller<void>>> held;
-    kj::Own<kj::TaskSet> tasks;  // declared last: its promises use the other members
+    std::vector<Arrived> early;
+    std::vector<QuestionId> held;  // bulk calls that are answered once the actors have room
+    kj::Own<kj::TaskSet> tasks;    // declared last: its promises use the other members
   };
 
   static ChannelLink& link_of(Pair& pair, Channel channel) {
@@ -146,21 +138,7 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
   void taskFailed(kj::Exception&& exception) override;
   void connected();
   void measure();
-  void pump(Channel channel);
-  void push(Channel channel, std::vector<SendQueue::Piece> taken);
-  void pushed(std::uint64_t pair, Channel channel, Pieces::iterator pieces,
-              const gossip::LinkFlow::Call& call);
-  kj::Promise<void> answer_soon(ChannelLink& one, std::size_t bytes, bool is_pressing);
-  static void answer(ChannelLink& one);
-  template <class Response>
-  void keep(std::uint64_t pair, Channel channel, Response&& response) {
-    constexpr std::size_t kMostRead = 64;
-    Pair* const same = current(pair);
-    if (same == nullptr) return;
-    auto& read = link_of(*same, channel).read;
-    if (read.size() >= kMostRead) read.clear();
-    read.push_back(std::make_shared<std::decay_t<Response>>(kj::mv(response)));
-  }
+  void pump();
   void ping(Channel channel);
   void say_farewell();
   Pair* answered(Channel channel, std::uint64_t pair);
@@ -168,9 +146,10 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
   Pair* current(std::uint64_t pair) {
     return pair_ != nullptr && pair_->id == pair ? pair_.get() : nullptr;
   }
-  kj::Promise<void> take(Channel channel, std::uint64_t pair,
-                         schema::Link::PushParams::Reader call);
-  void hand_over(Pair& pair, const Source& source, std::vector<std::string> frames, bool may_wait);
+  bool filter(Channel channel, std::uint64_t pair, capnp::rpc::Message::Reader message);
+  void returned(Channel channel, capnp::rpc::Return::Reader answer);
+  void take(Channel channel, QuestionId question, schema::Link::PushParams::Reader call);
+  void hand_over(Pair& pair, Arrived arrived);
   void told(std::uint64_t pair, const gossip::Hello& hello);
 
   std::shared_ptr<SendQueues> send_queues_;

@@ -6,6 +6,7 @@
 #include "actors/loop/envelope.h"
 #include "actors/process/clock.h"
 #include "actors/process/fail_points.h"
+#include "actors/rpc/pushes.h"
 #include "actors/rpc/rpc_messages.h"
 
 namespace skald::actors {
@@ -17,10 +18,29 @@ constexpr std::size_t kFrameOverhead = 32;
 
 }  // namespace
 
-bool SendQueue::send(Channel channel, Port port, std::string frame) {
+bool SendQueue::queue(Channel channel, Port port, std::string frame) {
   const std::shared_ptr<SendQueue> way = this->way();
-  if (way == nullptr) return pass_on(channel, port, std::move(frame), {}, {});
+  if (way == nullptr) return add(channel, {port, std::move(frame), {}, {}});
   return way->pass_on(channel, port, std::move(frame), node_, {});
+}
+
+bool SendQueue::pass_on(Channel channel, Port port, std::string frame, NodeId to, NodeId from) {
+  const bool is_queued = add(channel, {port, std::move(frame), to, from});
+  flush();
+  return is_queued;
+}
+
+void SendQueue::flush() {
+  std::unique_lock lock(mutex_);
+  if (!std::exchange(is_urgent_, false) || notified_) return;
+  const std::shared_ptr<Pushes> pushes = pushes_;
+  lock.unlock();
+  if (pushes != nullptr && pushes->push_small()) return;
+  lock.lock();
+  if (std::exchange(notified_, true)) return;
+  const caf::actor peer = peer_;
+  lock.unlock();
+  send_to(peer, FramesWait{});
 }
 
 bool SendQueue::send_soon(Port port, std::string frame) {
@@ -36,28 +56,24 @@ std::shared_ptr<SendQueue> SendQueue::way() const {
 }
 
 bool SendQueue::add(Channel channel, Waiting waiting) {
-  caf::actor notify;
-  const bool wakes = !waiting.soon;
   if (channel == Channel::bulk) waiting.queued_us = Clock::cluster_us();
-  {
-    const std::lock_guard lock(mutex_);
-    Queue& to = queue(channel);
-    if (!connected_) return false;
-    // Do not count the new frame against the window. Otherwise a frame larger than the window could
-    // never be sent.
-    if (to.stats.waiting_bytes >= windows_[static_cast<std::size_t>(channel)] ||
-        waiting.frame.size() > kMaxFrameBytes || refuses_frame(static_cast<int>(waiting.port))) {
-      ++to.stats.refused;
-      return false;
-    }
-    to.stats.waiting_bytes += waiting.frame.size();
-    PortQueue& port = to.ports[waiting.port];
-    if (port.frames.empty()) to.turns.push_back(&port);
-    port.bytes += waiting.frame.size();
-    port.frames.push_back(std::move(waiting));
-    if (wakes && !std::exchange(notified_, true)) notify = peer_;
+  const std::lock_guard lock(mutex_);
+  Queue& to = queue_of(channel);
+  if (!connected_) return false;
+  // Do not count the new frame against the window. Otherwise a frame larger than the window could
+  // never be sent.
+  if (to.stats.waiting_bytes >= windows_[static_cast<std::size_t>(channel)] ||
+      waiting.frame.size() > kMaxFrameBytes || refuses_frame(static_cast<int>(waiting.port))) {
+    ++to.stats.refused;
+    return false;
   }
-  if (notify) send_to(notify, FramesWait{});
+  to.stats.waiting_bytes += waiting.frame.size();
+  queued_bytes_[static_cast<std::size_t>(channel)] += waiting.frame.size() + kFrameOverhead;
+  is_urgent_ |= !waiting.soon;
+  PortQueue& port = to.ports[waiting.port];
+  if (port.frames.empty()) to.turns.push_back(&port);
+  port.bytes += waiting.frame.size();
+  port.frames.push_back(std::move(waiting));
   return true;
 }
 
@@ -90,6 +106,11 @@ void SendQueue::set_peer(caf::actor peer) {
   peer_ = std::move(peer);
 }
 
+void SendQueue::set_pushes(std::shared_ptr<Pushes> pushes) {
+  const std::lock_guard lock(mutex_);
+  pushes_ = std::move(pushes);
+}
+
 void SendQueue::set_connected(bool connected, const std::string& name) {
   const std::lock_guard lock(mutex_);
   connected_ = connected;
@@ -99,7 +120,9 @@ void SendQueue::set_connected(bool connected, const std::string& name) {
     ++connects_;
     return;
   }
+  pushes_ = nullptr;
   notified_ = false;
+  for (auto& bytes : queued_bytes_) bytes = 0;
   round_trip_us_ = delay_us_ = 0;
   for (Queue& one : queues_) {
     one.turns.clear();
@@ -148,10 +171,9 @@ void SendQueue::noticed() {
 }
 
 /// A turn lasts until the port's queue is empty, or the call is full.
-std::vector<SendQueue::Piece> SendQueue::take(Channel channel, std::size_t max_bytes) {
-  std::vector<Piece> taken;
+void SendQueue::take(Channel channel, std::size_t max_bytes, std::vector<Piece>& taken) {
   const std::lock_guard lock(mutex_);
-  Queue& from = queue(channel);
+  Queue& from = queue_of(channel);
   bool has_had_turn = false;
   for (std::size_t bytes = 0; !from.turns.empty();) {
     PortQueue& port = *from.turns.front();
@@ -167,6 +189,7 @@ std::vector<SendQueue::Piece> SendQueue::take(Channel channel, std::size_t max_b
     port.bytes -= size;
     from.stats.bytes_sent += size;
     bytes += size + kFrameOverhead;
+    queued_bytes_[static_cast<std::size_t>(channel)] -= size + (size == left ? kFrameOverhead : 0);
     if (size == left) {
       ++from.stats.frames_sent;
       port.frames.pop_front();
@@ -175,17 +198,21 @@ std::vector<SendQueue::Piece> SendQueue::take(Channel channel, std::size_t max_b
     if (port.frames.empty()) from.turns.pop_front();
   }
   if (has_had_turn) std::rotate(from.turns.begin(), from.turns.begin() + 1, from.turns.end());
-  return taken;
 }
 
 void SendQueue::answered(Channel channel, std::uint64_t bytes) {
   const std::lock_guard lock(mutex_);
-  queue(channel).stats.waiting_bytes -= bytes;
+  queue_of(channel).stats.waiting_bytes -= bytes;
+}
+
+void SendQueue::count_messages(Channel channel, std::uint64_t messages) {
+  const std::lock_guard lock(mutex_);
+  queue_of(channel).stats.messages_sent += messages;
 }
 
 void SendQueue::received(Channel channel, std::uint64_t frames, std::uint64_t bytes) {
   const std::lock_guard lock(mutex_);
-  ChannelStats& stats = queue(channel).stats;
+  ChannelStats& stats = queue_of(channel).stats;
   stats.frames_received += frames;
   stats.bytes_received += bytes;
 }

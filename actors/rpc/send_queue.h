@@ -29,6 +29,8 @@ namespace skald::actors {
 /// a piece of a snapshot.
 inline constexpr std::size_t kMaxFrameBytes = 300 << 20;
 
+class Pushes;
+
 class SendQueue {
  public:
   /// A frame, or a part of a large one.
@@ -47,16 +49,16 @@ class SendQueue {
 
   // Any thread may call the following functions.
 
-  /// See Network::send().
-  bool send(Channel channel, Port port, std::string frame);
+  /// See Network::queue().
+  bool queue(Channel channel, Port port, std::string frame);
+  /// Sends the urgent frames from this thread, or wakes the peer actor for them.
+  void flush();
   /// Queues a frame that is not urgent (Network::send_soon()). It is sent with the next urgent
   /// frame, or at the peer actor's next tick.
   bool send_soon(Port port, std::string frame);
-  /// Queues a frame on the direct connection, never through a relay. If `to` is set, the peer
+  /// Sends a frame on the direct connection, never through a relay. If `to` is set, the peer
   /// relays the frame to that node. If `from` is set, we are relaying it for that node.
-  bool pass_on(Channel channel, Port port, std::string frame, NodeId to, NodeId from) {
-    return add(channel, {port, std::move(frame), to, from});
-  }
+  bool pass_on(Channel channel, Port port, std::string frame, NodeId to, NodeId from);
   bool is_connected() const;
   /// True if the node is connected directly or through a relay.
   bool is_reached() const;
@@ -70,6 +72,8 @@ class SendQueue {
   // Only the RPC thread may call the following functions.
 
   void set_peer(caf::actor peer);
+  /// Lets flush() use `pushes`, until the node is disconnected.
+  void set_pushes(std::shared_ptr<Pushes> pushes);
   /// Records whether the node is connected directly, and clears the relay. A disconnect drops the
   /// queued frames.
   void set_connected(bool connected, const std::string& name);
@@ -78,17 +82,24 @@ class SendQueue {
   bool set_way(std::shared_ptr<SendQueue> way);
   void set_heard(std::uint64_t awake_us) { heard_us_.store(awake_us, std::memory_order_relaxed); }
   void set_measured(std::uint64_t round_trip_us, std::uint64_t delay_us);
+  /// The peer actor calls this on receiving FramesWait, so that flush() works again.
+  void noticed();
+  void received(Channel channel, std::uint64_t frames, std::uint64_t bytes);
+
+  // For Pushes.
+
   /// When the oldest bulk frame that has not left was queued; ~0 if there is none.
   std::uint64_t oldest_us() const;
-  /// The peer actor calls this on receiving FramesWait, so that the next send() wakes it again.
-  void noticed();
-  /// Removes and returns the data for one RPC call, up to `max_bytes`. A larger frame is split over
-  /// several calls, and its last piece may be followed by whole frames. Empty if nothing is queued.
-  /// Other ports get their turns between those pieces.
-  std::vector<Piece> take(Channel channel, std::size_t max_bytes);
+  /// The size that the queued frames would have in a call.
+  std::size_t queued_bytes(Channel channel) const {
+    return queued_bytes_[static_cast<std::size_t>(channel)].load(std::memory_order_relaxed);
+  }
+  /// Moves the data for one RPC call, up to `max_bytes`, to the empty `taken`. A larger frame is
+  /// split over several calls, and its last piece may be followed by whole frames. Other ports get their turns between those pieces.
+  void take(Channel channel, std::size_t max_bytes, std::vector<Piece>& taken);
   /// Called when the other node has acknowledged bytes from take().
   void answered(Channel channel, std::uint64_t bytes);
-  void received(Channel channel, std::uint64_t frames, std::uint64_t bytes);
+  void count_messages(Channel channel, std::uint64_t messages);
 
  private:
   struct Waiting {
@@ -112,18 +123,21 @@ class SendQueue {
 
   std::shared_ptr<SendQueue> way() const;
   bool add(Channel channel, Waiting waiting);
-  Queue& queue(Channel channel) { return queues_[static_cast<std::size_t>(channel)]; }
+  Queue& queue_of(Channel channel) { return queues_[static_cast<std::size_t>(channel)]; }
 
   const NodeId node_;
   const std::array<std::uint64_t, kChannels> windows_;
   std::atomic<std::uint64_t> heard_us_{0};  // time of the last answer, by KjLoop::awake_us()
-  mutable std::mutex mutex_;                // guards all members below
+  std::array<std::atomic<std::size_t>, kChannels> queued_bytes_{};  // changed under mutex_
+  mutable std::mutex mutex_;                                        // guards all members below
   std::array<Queue, kChannels> queues_;
   caf::actor peer_;
+  std::shared_ptr<Pushes> pushes_;  // null unless connected directly
   std::shared_ptr<SendQueue> way_;  // the relay node's SendQueue; null while connected directly
   std::string name_;
   bool connected_ = false;
-  bool notified_ = false;
+  bool is_urgent_ = false;  // a frame waits for flush()
+  bool notified_ = false;   // FramesWait is on its way
   std::uint64_t connects_ = 0;
   std::uint64_t round_trip_us_ = 0;
   std::uint64_t delay_us_ = 0;

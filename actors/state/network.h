@@ -1,7 +1,7 @@
 // The interface through which a node sends frames to other nodes, over connections that may break.
 //
 // A frame is the bytes of one Cap'n Proto message. The sending thread encodes it and the receiving
-// actor decodes it; the RPC thread only carries it. Every pair of nodes has two connections, one
+// actor decodes it; the network only carries it. Every pair of nodes has two connections, one
 // for each Channel, so that a snapshot delays no heartbeat. Without a direct connection, a third
 // node that reaches both relays the frames (gossip/relay_path.h).
 //
@@ -32,6 +32,7 @@ enum class Channel : std::uint8_t {
   control,  ///< small frames that must not wait: gossip, votes, heartbeats, leases
   bulk,     ///< appends, snapshots, requests, deliveries
 };
+inline constexpr Channel kBothChannels[] = {Channel::control, Channel::bulk};
 
 /// Identifies the receiving actor of a frame. The numbers are sent on the wire and must never
 /// change.
@@ -89,6 +90,12 @@ class Network {
   /// the node is unreachable or its send queue is full. Drops due to a full queue are counted in
   /// the stats.
   virtual bool send(NodeId to, Channel channel, Port port, std::string frame) = 0;
+  /// Like send(), but the frame may wait for flush(). So the frames of one round share a call.
+  virtual bool queue(NodeId to, Channel channel, Port port, std::string frame) {
+    return send(to, channel, port, std::move(frame));
+  }
+  /// Sends the frames that queue() has taken for the node. Thread-safe; never blocks.
+  virtual void flush(NodeId /*to*/) {}
   /// Like send(), for a small frame that may be delayed by up to timing::kNetworkTickMs on each
   /// node. Such frames are batched, because each separate message wakes threads on both nodes.
   virtual bool send_soon(NodeId to, Port port, std::string frame) {

@@ -15,6 +15,8 @@ inline constexpr std::size_t kChannels = 2;
 struct ChannelStats {
   std::uint64_t frames_sent = 0;
   std::uint64_t bytes_sent = 0;
+  std::uint64_t messages_sent =
+      0;  ///< of RPC: the calls that carry frames, with returns and finishes
   std::uint64_t frames_received = 0;
   std::uint64_t bytes_received = 0;
   std::uint64_t refused = 0;        ///< frames refused for a full send queue or excessive size

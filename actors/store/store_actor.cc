@@ -249,6 +249,9 @@ void StoreActor::carry_out() {
   for (const host::Frame& frame : ready.frames) {
     if (!send_frame(frame)) store_.not_sent(frame);
   }
+  if (node_.network != nullptr) {
+    for (const host::Frame& frame : ready.frames) node_.network->flush(frame.to);
+  }
   use_disks(ready);
   if (ready.tick_period_ms != 0) ticker_->set_period(ready.tick_period_ms * Clock::time_scale());
   if (ready.tick_within_ms != 0) ticker_->tick_within(ready.tick_within_ms);
@@ -268,8 +271,8 @@ bool StoreActor::send_frame(const host::Frame& frame) {
     return node_.network->send_soon(frame.to, port_, wire::encode(frame.body));
   }
   const bool is_bulk = frame.channel == host::Frame::Channel::bulk;
-  return node_.network->send(frame.to, is_bulk ? Channel::bulk : Channel::control, port_,
-                             wire::encode(frame.body));
+  return node_.network->queue(frame.to, is_bulk ? Channel::bulk : Channel::control, port_,
+                              wire::encode(frame.body));
 }
 
 void StoreActor::use_disks(stores::Ready& ready) {
