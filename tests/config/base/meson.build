@@ -1,1 +1,2 @@
-base_tests = files('coding_test.cc', 'fields_test.cc')  # a part of the test 'config'
+# A part of the test 'config'.
+base_tests = files('coding_test.cc', 'fields_test.cc', 'reuse_test.cc')
