@@ -147,20 +147,12 @@ void Catalog::note_deleted(std::uint64_t number, const std::optional<Garbage>& l
   }
 }
 
-std::vector<EngineWrite> Catalog::take_changes() {
-  std::vector<EngineWrite> writes;
-  for (auto& [key, value] : std::exchange(changes_, {})) {
-    writes.push_back({physical_key(kOwnSpace, key), value});
-  }
-  return writes;
-}
-
 void Catalog::put(char tag, std::string suffix, std::string value) {
-  changes_[tag + std::move(suffix)] = std::move(value);
+  changes_[physical_key(kOwnSpace, tag + std::move(suffix))] = std::move(value);
 }
 
 void Catalog::erase(char tag, std::string suffix) {
-  changes_[tag + std::move(suffix)] = std::nullopt;
+  changes_[physical_key(kOwnSpace, tag + std::move(suffix))] = std::nullopt;
 }
 
 void Catalog::put_counters() { put('n', {}, catalog_value(next_space_, next_garbage_)); }

@@ -14,6 +14,7 @@
 #include <set>
 #include <vector>
 
+#include "config/base/flat_map.h"
 #include "config/base/result.h"
 #include "kv/store/data_types.h"
 #include "kv/store/engine.h"
@@ -35,14 +36,16 @@ class Catalog {
   Space allocate_space();
   void abandon_space(Space space);
 
-  /// Applies the batch's metadata changes in memory. take_changes() then returns the records to
+  /// Applies the batch's metadata changes in memory. changes() then has the records to
   /// write.
   void apply(const DataBatch& batch);
   /// Records progress in deleting the unused key interval `number`. `left` is the part that
   /// remains; absent when all is gone.
   void note_deleted(std::uint64_t number, const std::optional<Garbage>& left);
-  /// The records that have changed since the last call.
-  std::vector<EngineWrite> take_changes();
+  /// The records to write, by physical key. One without a value is deleted.
+  using Changes = FlatMap<std::string, std::optional<std::string>>;
+  const Changes& changes() const { return changes_; }
+  void forget_changes() { reuse(changes_); }
 
   const std::map<RangeId, ReplicaRecord>& replicas() const { return replicas_; }
   const std::map<RangeId, Applied>& applied() const { return applied_; }
@@ -61,7 +64,7 @@ class Catalog {
   std::set<Space> pending_;
   Space next_space_ = kFirstSpace;
   std::uint64_t next_garbage_ = 1;
-  std::map<std::string, std::optional<std::string>> changes_;
+  Changes changes_;
 };
 
 }  // namespace skald::store

@@ -1,13 +1,33 @@
 #include "kv/store/data_store.h"
 
+#include <absl/container/inlined_vector.h>
+
 #include <algorithm>
 #include <utility>
 
 #include "config/base/assert.h"
 #include "config/base/coding.h"
 #include "config/base/hex.h"
+#include "config/base/reuse.h"
 
 namespace skald::store {
+namespace {
+
+/// Like physical_key(), but usual keys need no allocation.
+class PhysicalKey {
+ public:
+  PhysicalKey(Space space, std::string_view key) {
+    const std::string prefix = physical_key(space, {});
+    bytes_.assign(prefix.begin(), prefix.end());
+    bytes_.insert(bytes_.end(), key.begin(), key.end());
+  }
+  std::string_view view() const { return {bytes_.data(), bytes_.size()}; }
+
+ private:
+  absl::InlinedVector<char, 256> bytes_;
+};
+
+}  // namespace
 
 DataStore::DataStore(std::unique_ptr<Engine> engine) : engine_(std::move(engine)) {}
 
@@ -59,47 +79,46 @@ Status DataStore::reopen() {
   return load();
 }
 
-/// Applies the writes and the catalog's pending changes to the engine in one batch. Requires:
-/// `order_` is held, and the catalog is already updated.
-Status DataStore::commit(std::vector<EngineWrite> writes, std::vector<WriteView> views) {
+/// Applies `writes_` and the catalog's pending changes to the engine in one batch. Requires:
+/// `order_` is held, so nobody changes the catalog, and the catalog is already updated.
+Status DataStore::commit() {
+  for (const auto& [key, value] : catalog_.changes()) writes_.push_back({key, value});
   {
     const std::lock_guard lock(mutex_);
-    for (EngineWrite& change : catalog_.take_changes()) writes.push_back(std::move(change));
     ++counters_.batches;
-    counters_.writes += views.size() + writes.size();
+    counters_.writes += writes_.size();
     counters_.garbage_intervals = catalog_.garbage().size();
   }
-  for (const EngineWrite& write : writes) views.push_back({write.key, write.value});
-  return engine_->apply(std::move(views));
+  Status applied = engine_->apply(writes_);
+  reuse(writes_, keys_);
+  catalog_.forget_changes();
+  return applied;
 }
 
 Status DataStore::write(const DataBatch& batch) {
-  std::string keys;  // all physical keys (see physical_key()), in one allocation
-  for (const DataWrite& write : batch.writes) {
-    put_be32(keys, write.space);
-    keys.append(write.key);
-  }
-  std::string_view rest = keys;
-  std::vector<WriteView> writes;
-  writes.reserve(batch.writes.size() + batch.applied.size());
-  for (const DataWrite& write : batch.writes) {
-    SKALD_ASSERT(write.space >= kFirstSpace);
-    writes.push_back(
-        {rest.substr(0, sizeof(std::uint32_t) + write.key.size()), write.value, write.is_new});
-    rest.remove_prefix(writes.back().key.size());
-  }
   const std::lock_guard order(order_);
   if (Status s = engine_->status(); !s) return s;
+  for (const DataWrite& write : batch.writes) {
+    SKALD_ASSERT(write.space >= kFirstSpace);
+    put_be32(keys_, write.space);
+    keys_.append(write.key);
+  }
+  std::string_view rest = keys_;
+  for (const DataWrite& write : batch.writes) {
+    const std::size_t size = sizeof(Space) + write.key.size();
+    writes_.push_back({rest.substr(0, size), write.value, write.is_new});
+    rest.remove_prefix(size);
+  }
   {
     const std::lock_guard lock(mutex_);
     catalog_.apply(batch);
     for (const RangeId range : batch.removed) flushed_.erase(range);
   }
-  return commit({}, std::move(writes));
+  return commit();
 }
 
 Result<std::optional<std::string>> DataStore::get(Space space, std::string_view key) {
-  return engine_->get(physical_key(space, key));
+  return engine_->get(PhysicalKey(space, key).view());
 }
 
 void DataStore::get_each(std::span<const std::pair<Space, std::string>> keys, EachValue each) {
@@ -192,7 +211,7 @@ Status DataStore::abandon_space(Space space) {
     const std::lock_guard lock(mutex_);
     catalog_.abandon_space(space);
   }
-  return commit({});
+  return commit();
 }
 
 std::uint64_t DataStore::approximate_bytes(const Extents& extents) {
@@ -210,7 +229,7 @@ std::uint64_t DataStore::approximate_bytes(const Garbage& first, const Garbage& 
 }
 
 std::uint64_t DataStore::stored_bytes(Space space, std::string_view key, bool exists) {
-  return engine_->stored_bytes(physical_key(space, key), exists);
+  return engine_->stored_bytes(PhysicalKey(space, key).view(), exists);
 }
 
 bool DataStore::has_snapshots() const {
@@ -246,9 +265,9 @@ Result<DataStore::GarbageStep> DataStore::collect_garbage(std::uint64_t max_keys
   }
   Result<DataCursor> at = iterate({{garbage.interval, garbage.space}});
   if (!at) return at.error();
-  std::vector<EngineWrite> writes;
-  for (; at->valid() && writes.size() < max_keys; at->next()) {
-    writes.push_back({physical_key(garbage.space, at->key()), std::nullopt});
+  std::vector<std::string> keys;
+  for (; at->valid() && keys.size() < max_keys; at->next()) {
+    keys.push_back(physical_key(garbage.space, at->key()));
   }
   if (!at->status().ok()) return at->status().error();
   std::optional<Garbage> left;
@@ -258,10 +277,11 @@ Result<DataStore::GarbageStep> DataStore::collect_garbage(std::uint64_t max_keys
   {
     const std::lock_guard lock(mutex_);
     catalog_.note_deleted(number, left);
-    counters_.garbage_keys_deleted += writes.size();
+    counters_.garbage_keys_deleted += keys.size();
     step.more = !catalog_.garbage().empty();
   }
-  if (Status s = commit(std::move(writes)); !s) return s.error();
+  for (const std::string& key : keys) writes_.push_back({key, std::nullopt});
+  if (Status s = commit(); !s) return s.error();
   return step;
 }
 

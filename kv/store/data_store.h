@@ -182,12 +182,15 @@ class DataStore {
  private:
   explicit DataStore(std::unique_ptr<Engine> engine);
   Status load();
-  Status commit(std::vector<EngineWrite> writes, std::vector<WriteView> views = {});
+  Status commit();
 
   const std::unique_ptr<Engine> engine_;
   std::atomic<bool> is_rewriting_ = false;
   // Held for the whole of each write, so that the catalog and the engine change in the same order.
   std::mutex order_;
+  // The writes for commit(), and the text of their physical keys. Guarded by `order_`.
+  std::vector<WriteView> writes_;
+  std::string keys_;
   mutable std::mutex mutex_;  // guards the members below; locked after `order_`
   Catalog catalog_;
   std::map<RangeId, std::pair<ReplicaId, Applied>> flushed_;

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "config/base/ids.h"
+#include "config/base/reuse.h"
 #include "kv/store/extents.h"
 
 namespace skald::store {
@@ -73,6 +74,7 @@ struct DataBatch {
   void install(const ReplicaRecord& old, ReplicaRecord fresh, Applied at);
   /// Deletes the replica and its data.
   void destroy(const ReplicaRecord& old);
+  void clear() { reuse(writes, applied, replicas, removed, garbage); }
 
  private:
   void discard(const ReplicaRecord& old);

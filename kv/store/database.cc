@@ -135,6 +135,7 @@ Status Database::open() {
   if (!opened) noted(opened.error());
   const std::lock_guard lock(mutex_);
   status_ = opened;
+  is_usable_ = opened.ok();
   return opened;
 }
 
@@ -210,6 +211,7 @@ Status Database::soundness() const {
 }
 
 Status Database::usable() const {
+  if (is_usable_) return {};
   const std::lock_guard lock(mutex_);
   return status_;
 }
@@ -218,6 +220,7 @@ Error Database::poison(Error reason) {
   noted(reason);
   const std::lock_guard lock(mutex_);
   if (status_.ok()) status_ = std::move(reason);
+  is_usable_ = false;
   return status_.error();
 }
 

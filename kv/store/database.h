@@ -137,6 +137,7 @@ class Database {
   std::atomic<std::uint64_t> written_bytes_ = 0;
   mutable std::mutex mutex_;
   Status status_;
+  std::atomic<bool> is_usable_ = false;  // status_.ok(), for reading without the lock
   Status soundness_;
   std::atomic<int> pins_ = 0;
 };

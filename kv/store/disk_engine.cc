@@ -105,7 +105,7 @@ class DiskEngine final : public Engine {
         memtable_bytes_(options.write_buffer_bytes),
         cache_bytes_max_(options.write_buffer_bytes / 8) {}
 
-  Status apply(std::vector<WriteView> writes) override {
+  Status apply(const std::vector<WriteView>& writes) override {
     if (Status s = status(); !s) return s;
     {
       const std::lock_guard lock(mutex_);

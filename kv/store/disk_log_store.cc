@@ -82,6 +82,7 @@ class DiskLogStore final : public LogStore {
 
  private:
   Status commit(const WriteSet& set, std::uint64_t deletes);
+  Status write(const WriteSet& set, std::uint64_t deletes, CommitBuilder& builder);
   Status sync_note();
   Status load();
   Status load_sequence();
@@ -106,6 +107,8 @@ class DiskLogStore final : public LogStore {
   StoredLogs logs_;
   Graves graves_;
   LogCounters counters_;
+
+  CommitBuilder builder_{logs_, graves_};  // needs no lock: only its thread changes the maps
 };
 
 Status DiskLogStore::reopen() {
@@ -254,7 +257,12 @@ Result<LogContents> DiskLogStore::recover() {
 
 Status DiskLogStore::commit(const WriteSet& set, std::uint64_t deletes) {
   if (Status s = status(); !s) return s;
-  CommitBuilder builder(logs_, graves_);  // no lock needed: only this thread changes the maps
+  Status written = write(set, deletes, builder_);
+  builder_.clear();
+  return written;
+}
+
+Status DiskLogStore::write(const WriteSet& set, std::uint64_t deletes, CommitBuilder& builder) {
   for (const ReplicaWrite& write : set.replicas) builder.add(write);
   for (const RecordWrite& write : set.records) builder.add(write);
   // Also delete some entries that were truncated earlier. Delete at least twice as many as this

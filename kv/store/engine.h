@@ -70,7 +70,7 @@ class Engine {
   virtual ~Engine() = default;
 
   /// Applies all writes or none. They are visible when this returns, but become durable only later.
-  virtual Status apply(std::vector<WriteView> writes) = 0;
+  virtual Status apply(const std::vector<WriteView>& writes) = 0;
   virtual Result<std::optional<std::string>> get(std::string_view key) = 0;
   /// Like get() for many keys, at less cost. It skips a key that is absent or cannot be read.
   virtual void get_each(std::span<const std::string_view> keys, EachValue each) {

@@ -12,17 +12,30 @@ constexpr Format kEntry{1, "log entry"};
 
 std::string tag_prefix(Tag tag) { return std::string(1, static_cast<char>(tag)); }
 
-std::string replica_key(Tag tag, const ReplicaKey& who) {
-  std::string key = tag_prefix(tag);
+const std::string& replica_key(Tag tag, const ReplicaKey& who, std::string& key) {
+  key.clear();
+  key.push_back(static_cast<char>(tag));
   put_u8(key, who.store);
   put_be64(key, who.range.value);
   put_be64(key, who.replica.value);
   return key;
 }
 
-std::string entry_key(const ReplicaKey& who, std::uint64_t index) {
-  std::string key = replica_key(Tag::kEntry, who);
+const std::string& entry_key(const ReplicaKey& who, std::uint64_t index, std::string& key) {
+  replica_key(Tag::kEntry, who, key);
   put_be64(key, index);
+  return key;
+}
+
+std::string replica_key(Tag tag, const ReplicaKey& who) {
+  std::string key;
+  replica_key(tag, who, key);
+  return key;
+}
+
+std::string entry_key(const ReplicaKey& who, std::uint64_t index) {
+  std::string key;
+  entry_key(who, index, key);
   return key;
 }
 
@@ -83,12 +96,8 @@ Result<GarbageEntries> decode_garbage(std::string_view value) {
   return kGarbage.decode<GarbageEntries>(value);
 }
 
-std::string encode_entry(const LogEntry& entry) {
-  std::string out;
-  out.reserve(entry.data.size() + 8);
-  kEntry.append(out, kNoLevel, entry);
-  return out;
-}
+void append_entry(std::string& out, const LogEntry& entry) { kEntry.append(out, kNoLevel, entry); }
+std::string encode_entry(const LogEntry& entry) { return kEntry.encode(kNoLevel, entry); }
 Result<LogEntry> decode_entry(std::uint64_t index, std::string_view value) {
   Result<LogEntry> entry = kEntry.decode<LogEntry>(value);
   if (entry) entry->index = index;

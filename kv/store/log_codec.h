@@ -54,6 +54,9 @@ std::string replica_key(Tag tag, const ReplicaKey& who);
 std::string entry_key(const ReplicaKey& who, std::uint64_t index);
 std::string garbage_key(const ReplicaKey& who, std::uint64_t start);
 std::string record_key(StoreNumber store, std::string_view key);
+/// These two make the same keys in `key`, whose memory is reused, and return it.
+const std::string& replica_key(Tag tag, const ReplicaKey& who, std::string& key);
+const std::string& entry_key(const ReplicaKey& who, std::uint64_t index, std::string& key);
 
 /// parse_replica_key() reads keys made by replica_key(), entry_key() and garbage_key().
 /// parse_index() reads the index at the end of an entry key or a garbage key.
@@ -69,6 +72,7 @@ Result<HardState> decode_hard_state(std::string_view value);
 std::string encode_garbage(const GarbageEntries& garbage);
 Result<GarbageEntries> decode_garbage(std::string_view value);
 std::string encode_entry(const LogEntry& entry);
+void append_entry(std::string& out, const LogEntry& entry);
 Result<LogEntry> decode_entry(std::uint64_t index, std::string_view value);
 
 }  // namespace skald::store::log_codec

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "config/base/assert.h"
+#include "config/base/reuse.h"
 
 namespace skald::store {
 
@@ -21,15 +22,24 @@ leveldb::WriteBatch& CommitBuilder::finish(std::uint64_t sequence) {
   return *batch_;
 }
 
-StoredLog CommitBuilder::now(const ReplicaKey& who) const {
+void CommitBuilder::clear() {
+  if (batch_->ApproximateSize() > kReusedBytes) batch_ = std::make_unique<leveldb::WriteBatch>();
+  batch_->Clear();
+  changed_graves_.clear();
+  reuse(changed_, entries_, deleted_, value_);
+}
+
+/// The reference is valid until `changed_` changes.
+const StoredLog& CommitBuilder::now(const ReplicaKey& who) const {
+  static const StoredLog kNone;
   const auto changed = changed_.find(who);
-  if (changed != changed_.end()) return changed->second.value_or(StoredLog{});
+  if (changed != changed_.end()) return changed->second ? *changed->second : kNone;
   const auto found = logs_.find(who);
-  return found == logs_.end() ? StoredLog{} : found->second;
+  return found == logs_.end() ? kNone : found->second;
 }
 
 void CommitBuilder::put_base(const ReplicaKey& who, const StoredLog& log) {
-  batch_->Put(log_codec::replica_key(Tag::kBase, who),
+  batch_->Put(log_codec::replica_key(Tag::kBase, who, key_),
               log_codec::encode_base({log.log.base, log.deleted_to}));
 }
 
@@ -38,9 +48,8 @@ void CommitBuilder::add(const ReplicaWrite& write) {
   SKALD_ASSERT(!changed_.contains(who));
   if (write.remove) return remove(who);
   const bool fresh = !logs_.contains(who);
-  const StoredLog old = now(who);
-  StoredLog log = old;
-  log.log = log_after(old.log, write);
+  const StoredLog& old = now(who);
+  StoredLog log{log_after(old.log, write), old.deleted_to, old.counted};
   std::uint64_t cut_from = old.log.last_index + 1;  // old entries from here on are replaced
   if (write.restart_at.has_value()) {
     // A snapshot restarts the log. Old entries above its index must be deleted now, because they
@@ -53,21 +62,23 @@ void CommitBuilder::add(const ReplicaWrite& write) {
   const std::uint64_t keep_to = write.entries.empty() ? 0 : write.entries.back().index;
   for (std::uint64_t index = std::max(cut_from, keep_to + 1); index <= old.log.last_index;
        ++index) {
-    batch_->Delete(log_codec::entry_key(who, index));
+    batch_->Delete(log_codec::entry_key(who, index, key_));
   }
   for (const LogEntry& entry : write.entries) {
-    batch_->Put(log_codec::entry_key(who, entry.index), log_codec::encode_entry(entry));
+    value_.clear();
+    log_codec::append_entry(value_, entry);
+    batch_->Put(log_codec::entry_key(who, entry.index, key_), value_);
   }
   entries_ += write.entries.size();
   if (fresh || log.log.base != old.log.base || log.deleted_to != old.deleted_to) {
     put_base(who, log);
   }
   if (write.hard_state.has_value()) {
-    batch_->Put(log_codec::replica_key(Tag::kHardState, who),
+    batch_->Put(log_codec::replica_key(Tag::kHardState, who, key_),
                 log_codec::encode_hard_state(*write.hard_state));
   }
   if (write.meta.has_value()) batch_->Put(log_codec::replica_key(Tag::kMeta, who), *write.meta);
-  changed_.emplace(who, std::move(log));
+  changed_[who] = std::move(log);
 }
 
 void CommitBuilder::remove(const ReplicaKey& who) {
@@ -77,7 +88,7 @@ void CommitBuilder::remove(const ReplicaKey& who) {
     batch_->Delete(log_codec::replica_key(tag, who));
   }
   add_garbage(who, {found->second.deleted_to, found->second.log.last_index + 1});
-  changed_.emplace(who, std::nullopt);
+  changed_[who] = std::nullopt;
 }
 
 void CommitBuilder::add_garbage(const ReplicaKey& who, const GarbageEntries& garbage) {
@@ -98,7 +109,7 @@ void CommitBuilder::add(const RecordWrite& write) {
 void CommitBuilder::delete_some(const ReplicaKey& who, GarbageEntries& garbage,
                                 std::uint64_t& budget) {
   for (; !garbage.empty() && budget > 0; --budget) {
-    batch_->Delete(log_codec::entry_key(who, garbage.next++));
+    batch_->Delete(log_codec::entry_key(who, garbage.next++, key_));
     ++deleted_;
   }
 }
@@ -120,9 +131,9 @@ void CommitBuilder::delete_garbage(std::uint64_t budget) {
     if (budget == 0) return;
     const auto changed = changed_.find(who);
     if (changed != changed_.end() && !changed->second.has_value()) continue;
-    StoredLog next = now(who);
-    GarbageEntries garbage = next.garbage();  // includes entries that this commit truncates
+    GarbageEntries garbage = now(who).garbage();  // includes entries that this commit truncates
     if (garbage.empty()) continue;
+    StoredLog next = now(who);
     delete_some(who, garbage, budget);
     next.deleted_to = garbage.next;
     put_base(who, next);

@@ -6,8 +6,10 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 
+#include "config/base/flat_map.h"
 #include "kv/store/log_codec.h"
 #include "kv/store/log_types.h"
 
@@ -32,8 +34,8 @@ using StoredLogs = std::map<ReplicaKey, StoredLog>;
 /// Keyed by replica and first index.
 using Graves = std::map<std::pair<ReplicaKey, std::uint64_t>, log_codec::GarbageEntries>;
 
-/// Builds the batch of one commit. Changes to the in-memory state are staged until the batch is
-/// durable.
+/// Builds the batch of one commit after the other. Changes to the in-memory state are staged until
+/// the batch is durable.
 class CommitBuilder {
  public:
   CommitBuilder(const StoredLogs& logs, const Graves& graves);
@@ -46,15 +48,17 @@ class CommitBuilder {
   void delete_garbage(std::uint64_t budget);
   /// Adds the commit's sequence number to the batch, and returns the batch.
   leveldb::WriteBatch& finish(std::uint64_t sequence);
+  /// Begins the next commit.
+  void clear();
 
   /// The replicas that this commit changes; nullopt marks a removed replica.
-  const std::map<ReplicaKey, std::optional<StoredLog>>& changed() const { return changed_; }
+  const FlatMap<ReplicaKey, std::optional<StoredLog>>& changed() const { return changed_; }
   const Graves& changed_graves() const { return changed_graves_; }
   std::uint64_t entries() const { return entries_; }
   std::uint64_t deleted() const { return deleted_; }
 
  private:
-  StoredLog now(const ReplicaKey& who) const;
+  const StoredLog& now(const ReplicaKey& who) const;
   void remove(const ReplicaKey& who);
   void add_garbage(const ReplicaKey& who, const log_codec::GarbageEntries& garbage);
   void put_base(const ReplicaKey& who, const StoredLog& log);
@@ -65,10 +69,13 @@ class CommitBuilder {
   const StoredLogs& logs_;
   const Graves& graves_;
   std::unique_ptr<leveldb::WriteBatch> batch_;
-  std::map<ReplicaKey, std::optional<StoredLog>> changed_;
+  FlatMap<ReplicaKey, std::optional<StoredLog>> changed_;
   Graves changed_graves_;
   std::uint64_t entries_ = 0;
   std::uint64_t deleted_ = 0;
+  // Buffers for one record.
+  std::string key_;
+  std::string value_;
 };
 
 }  // namespace skald::store

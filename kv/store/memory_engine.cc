@@ -101,7 +101,7 @@ bool MemoryEngine::fails() {
   return !status_.ok();
 }
 
-Status MemoryEngine::apply(std::vector<WriteView> writes) {
+Status MemoryEngine::apply(const std::vector<WriteView>& writes) {
   if (fails()) return status_;
   Map& map = writable();
   if (may_fail_) undo_.emplace_back();

@@ -29,7 +29,7 @@ class MemoryEngine final : public Engine {
   /// Simulates a bad block: from now on, reads of the records in [begin, end] fail as damage.
   void rot(std::string begin, std::string end) { rotten_ = {std::move(begin), std::move(end)}; }
 
-  Status apply(std::vector<WriteView> writes) override;
+  Status apply(const std::vector<WriteView>& writes) override;
   Result<std::optional<std::string>> get(std::string_view key) override;
   std::shared_ptr<EngineSnapshot> snapshot() override;
   Result<std::unique_ptr<EngineCursor>> cursor(const EngineSnapshot* snapshot) override;

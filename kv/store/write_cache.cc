@@ -6,6 +6,14 @@
 #include <algorithm>
 
 namespace skald::store {
+namespace {
+
+std::size_t size_of_value(const WriteView& write) { return write.value ? write.value->size() : 0; }
+
+/// Rounds as an allocator does, so that a value of nearly the same size fits into the same place.
+std::size_t room_for(std::size_t bytes) { return (bytes + 15) / 16 * 16; }
+
+}  // namespace
 
 WriteCache::Key::Key(std::string_view of)
     : text(of), hash(absl::Hash<absl::string_view>()({of.data(), of.size()})) {}
@@ -13,12 +21,20 @@ WriteCache::Key::Key(std::string_view of)
 WriteCache::Entry::Entry(const WriteView& write, std::size_t key_hash, bool is_new_key)
     : hash(key_hash),
       key_size(static_cast<std::uint32_t>(write.key.size())),
-      value_size(static_cast<std::uint32_t>(write.value ? write.value->size() : 0)),
-      is_delete(!write.value),
+      value_size(static_cast<std::uint32_t>(size_of_value(write))),
       is_new(is_new_key),
-      text(std::make_unique_for_overwrite<char[]>(std::size_t{key_size} + value_size)) {
+      text(std::make_unique_for_overwrite<char[]>(room_for(std::size_t{key_size} + value_size))) {
   write.key.copy(text.get(), key_size);
-  if (write.value) write.value->copy(text.get() + key_size, value_size);
+  overwrite(write);
+}
+
+bool WriteCache::Entry::overwrite(const WriteView& write) const {
+  const std::size_t size = size_of_value(write);
+  if (room_for(key_size + size) != room_for(std::size_t{key_size} + value_size)) return false;
+  value_size = static_cast<std::uint32_t>(size);
+  is_delete = !write.value;
+  if (write.value) write.value->copy(text.get() + key_size, size);
+  return true;
 }
 
 WriteView WriteCache::Entry::view() const {
@@ -40,6 +56,10 @@ void WriteCache::add(const WriteView& write) {
     // delete is still in the database.
     is_new = earlier->is_new;
     bytes_ -= earlier->bytes();
+    if ((write.value || !is_new) && earlier->overwrite(write)) {
+      bytes_ += earlier->bytes();
+      return;
+    }
     entries_.erase(earlier);
   }
   if (is_new && !write.value) {

@@ -49,11 +49,14 @@ class WriteCache {
     operator Key() const { return {{text.get(), key_size}, hash}; }  // NOLINT: for lookups
     WriteView view() const;
     std::size_t bytes() const;
+    /// Takes a later write of the key, unless that needs memory of another size.
+    bool overwrite(const WriteView& write) const;
 
+    // The set sees only the key, so the value may change in place.
     std::size_t hash;
     std::uint32_t key_size;
-    std::uint32_t value_size;
-    bool is_delete;
+    mutable std::uint32_t value_size = 0;
+    mutable bool is_delete = false;
     bool is_new;                   // the database below does not have the key
     std::unique_ptr<char[]> text;  // the key, followed by the value
   };

@@ -588,10 +588,10 @@ void pin_stores() {
   batch.garbage = {{206, interval}};
   catalog.allocate_space();
   catalog.apply(batch);
-  for (const EngineWrite& write : catalog.take_changes()) {
-    if (!write.value) continue;
-    pin("catalog", write.key + "=" + *write.value);
-    BOOST_CHECK(loaded.load(write.key.substr(sizeof(Space)), *write.value).ok());
+  for (const auto& [key, value] : catalog.changes()) {
+    if (!value) continue;
+    pin("catalog", key + "=" + *value);
+    BOOST_CHECK(loaded.load(key.substr(sizeof(Space)), *value).ok());
   }
   BOOST_CHECK(loaded.replicas() == catalog.replicas() && loaded.applied() == catalog.applied() &&
               loaded.garbage() == catalog.garbage() &&

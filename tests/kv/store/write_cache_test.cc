@@ -31,7 +31,7 @@ BOOST_AUTO_TEST_CASE(each_write_back_gives_the_state_of_all_writes_so_far) {
   std::map<std::string, std::string> expected, stored;
   for (int i = 0; i < 20'000; ++i) {
     const std::string key = std::to_string(random.below(5));
-    const std::string value(random.below(9), 'v');
+    const std::string value(random.below(40), 'v');
     WriteView write{key, value, !expected.contains(key) && random.one_in(2)};
     if (random.one_in(2)) write = {key, std::nullopt};
     write_to(expected, write);
