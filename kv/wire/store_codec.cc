@@ -248,12 +248,75 @@ void put(schema::Frame::Builder to, const std::vector<Reply>& replies) {
 
 void put(schema::Frame::Builder to, const Other& other) { to.setOther(blob(other.bytes)); }
 
+// The functions below give an upper bound on the size of a frame, so that it can be built in place.
+
+/// Enough for all structs of one body, request or reply, with the heads of their lists.
+constexpr std::size_t kItemWords = 32;
+
+/// Includes a small struct that points to the bytes, such as an Entry.
+std::size_t words(std::string_view bytes) { return bytes.size() / sizeof(capnp::word) + 5; }
+
+std::size_t words(const range::Descriptor& descriptor) { return words(range::encode(descriptor)); }
+
+std::size_t words(const range::Body& body) {
+  std::size_t sum = 0;
+  if (const auto* sent = std::get_if<range::RaftMessage>(&body)) {
+    if (const auto* append = std::get_if<raft::Append>(&sent->message.body)) {
+      for (const raft::Entry& entry : append->entries)
+        sum += words(entry.data ? std::string_view(*entry.data) : "");
+    }
+  } else if (const auto* answer = std::get_if<range::MembershipAnswer>(&body)) {
+    sum = words(answer->descriptor);
+  } else if (const auto* chunk = std::get_if<range::SnapshotChunk>(&body)) {
+    sum = words(chunk->head);
+    for (const store::KeyValue& item : chunk->items) sum += words(item.key) + words(item.value);
+  }
+  return sum;
+}
+
+std::size_t words(const Request& request) {
+  if (const auto* data = std::get_if<range::DataRequest>(&request.body)) return words(data->bytes);
+  const auto* manage = std::get_if<range::ManageRequest>(&request.body);
+  if (manage == nullptr) return 0;
+  return std::visit(Overloaded{
+                        [](const range::ChangeReplicas& body) {
+                          return body.voters.size() + body.learners.size();
+                        },
+                        [](const range::SplitAt& body) { return words(body.hint); },
+                        [](const range::EndEpoch& body) { return words(body.bytes); },
+                        [](const range::TransferTo&) { return std::size_t{0}; },
+                        [](const range::SetLevel&) { return std::size_t{0}; },
+                    },
+                    manage->body);
+}
+
+std::size_t words(const Reply& one) {
+  std::size_t sum = words(one.reply.bytes);
+  for (const range::Descriptor& descriptor : one.reply.descriptors) sum += words(descriptor);
+  return sum;
+}
+
+template <class Item>
+std::size_t words(const std::vector<Item>& items) {
+  std::size_t sum = 0;
+  for (const Item& item : items) sum += kItemWords + words(item);
+  return sum;
+}
+
+std::size_t words(const range::Packet& packet) { return words(packet.bodies); }
+
+std::size_t words(const Other& other) { return words(other.bytes); }
+
 }  // namespace
 
 std::string encode(const StoreFrame& frame) {
-  capnp::MallocMessageBuilder message;
-  std::visit([&](const auto& one) { put(message.initRoot<schema::Frame>(), one); }, frame);
-  return to_bytes(message);
+  constexpr std::size_t kFrameWords = 12;  // the root, and a Packet or the head of a list
+  return std::visit(
+      [](const auto& one) {
+        return build_bytes<schema::Frame>(kFrameWords + words(one),
+                                          [&one](schema::Frame::Builder to) { put(to, one); });
+      },
+      frame);
 }
 
 }  // namespace skald::wire

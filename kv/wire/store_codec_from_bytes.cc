@@ -36,8 +36,9 @@ class Reader {
                         .entries = {}};
     raft::Index index = append.prev_index;
     raft::Term term = append.prev_term;
-    append.entries.reserve(from.getEntries().size());
-    for (const auto one : from.getEntries()) {
+    const auto entries = from.getEntries();
+    append.entries.reserve(entries.size());
+    for (const auto one : entries) {
       raft::Entry entry;
       entry.term = one.getTerm();
       entry.index = ++index;
@@ -242,21 +243,28 @@ class Reader {
     switch (from.which()) {
       case schema::Frame::PACKET: {
         range::Packet packet;
-        packet.from = range::StoreId{from.getPacket().getFrom()};
-        packet.to = range::StoreId{from.getPacket().getTo()};
+        const auto head = from.getPacket();
+        packet.from = range::StoreId{head.getFrom()};
+        packet.to = range::StoreId{head.getTo()};
         packet.control = false;
-        packet.idle = from.getPacket().getIdle();
-        for (const auto one : from.getPacket().getBodies()) packet.bodies.push_back(body(one));
+        packet.idle = head.getIdle();
+        const auto bodies = head.getBodies();
+        packet.bodies.reserve(bodies.size());
+        for (const auto one : bodies) packet.bodies.push_back(body(one));
         return packet;
       }
       case schema::Frame::REQUESTS: {
         std::vector<Request> requests;
-        for (const auto one : from.getRequests()) requests.push_back(request(one));
+        const auto all = from.getRequests();
+        requests.reserve(all.size());
+        for (const auto one : all) requests.push_back(request(one));
         return requests;
       }
       case schema::Frame::REPLIES: {
         std::vector<Reply> replies;
-        for (const auto one : from.getReplies()) replies.push_back(reply(one));
+        const auto all = from.getReplies();
+        replies.reserve(all.size());
+        for (const auto one : all) replies.push_back(reply(one));
         return replies;
       }
       case schema::Frame::OTHER:

@@ -129,6 +129,36 @@ BOOST_AUTO_TEST_CASE(requests_and_replies_come_back) {
   BOOST_TEST(back<wire::Other>(wire::Other{"question"}).bytes == "question");
 }
 
+// A frame is built in a buffer whose size was computed before.
+BOOST_AUTO_TEST_CASE(long_lists_and_long_bytes_fit_their_frames) {
+  for (const std::size_t size : {0U, 1U, 8U, 9U, 1001U}) {
+    const std::string bytes(size, 'x');
+    raft::Append append;
+    range::SnapshotChunk chunk;
+    chunk.head = bytes;
+    range::ChangeReplicas change;
+    range::Reply reply{range::Outcome::kDone, bytes, 0, {}, {}};
+    for (std::uint64_t i = 1; i <= 100; ++i) {
+      append.entries.push_back(entry(1, i, raft::EntryKind::kCommand, bytes));
+      chunk.items.push_back({bytes, bytes});
+      change.voters.insert(range::StoreId{i});
+      reply.descriptors.push_back(descriptor());
+    }
+    range::Packet packet = all_bodies();
+    packet.bodies.push_back(range::RaftMessage{RangeId{7}, 1, {{}, {}, 1, append}});
+    packet.bodies.push_back(chunk);
+    for (const range::Body& body : packet.bodies)
+      back<range::Packet>(range::Packet{{}, {}, false, {body}});
+    using Requests = std::vector<wire::Request>;
+    back<Requests>(Requests{{{}, range::DataRequest{1, 2, {}, 3, bytes}}});
+    back<Requests>(Requests{{{}, range::ManageRequest{1, {}, change}}});
+    back<Requests>(Requests{{{}, range::ManageRequest{1, {}, range::SplitAt{bytes, {}}}}});
+    back<Requests>(Requests{{{}, range::ManageRequest{1, {}, range::EndEpoch{{}, bytes}}}});
+    back<std::vector<wire::Reply>>(std::vector<wire::Reply>{{1, reply}});
+    BOOST_TEST(back<wire::Other>(wire::Other{bytes}).bytes == bytes);
+  }
+}
+
 BOOST_AUTO_TEST_CASE(a_slice_that_is_not_aligned_is_read) {
   const std::string bytes = "x" + wire::encode(wire::Other{"question"});
   BOOST_TEST(wire::decode_store_frame(std::string_view(bytes).substr(1)).ok());
