@@ -1,6 +1,7 @@
 // The node's host::DiskHealth, for all of its threads.
 #pragma once
 
+#include <atomic>
 #include <mutex>
 
 #include "kv/host/disk_health.h"
@@ -9,7 +10,7 @@ namespace skald::actors {
 
 class SharedDiskHealth {
  public:
-  /// Calls `use` with the value, under a lock.
+  /// Calls `use` with the value, under a lock. It must leave `rollback` to note().
   auto with(auto use) {
     const std::lock_guard lock(mutex_);
     return use(health_);
@@ -22,12 +23,16 @@ class SharedDiskHealth {
     if (!soundness) with([&soundness](host::DiskHealth& health) { health.note(soundness); });
   }
   void note(const Finding& found) {
-    with([&found](host::DiskHealth& health) { health.note(found); });
+    const std::lock_guard lock(mutex_);
+    health_.note(found);
+    is_apart_ = health_.is_apart();
   }
+  bool is_apart() const { return is_apart_; }
 
  private:
   mutable std::mutex mutex_;
   host::DiskHealth health_;
+  std::atomic<bool> is_apart_ = false;  // as in health_
 };
 
 }  // namespace skald::actors

@@ -26,6 +26,7 @@ class StoreEnvironment final : public stores::Node {
   bool network_is_idle() const override { return node_.network->in_idle_mode(); }
   host::DiskRoom disk_room() const override { return node_.disk_room(); }
   host::DiskHealth disk_health() const override { return node_.disk.get(); }
+  bool is_apart() const override { return node_.disk.is_apart(); }
   std::vector<range::Descriptor> first_ranges() override {
     if (!node_.state().founds) return {};
     const range::Replica own{store_of(node_.epoch.node), ReplicaId{1},

@@ -32,6 +32,8 @@ class Environment {
   virtual bool network_is_idle() const = 0;
   virtual DiskRoom disk_room() const = 0;
   virtual DiskHealth disk_health() const = 0;
+  /// DiskHealth::is_apart(). A store asks for each frame, so a shell should answer without a lock.
+  virtual bool is_apart() const { return disk_health().is_apart(); }
   /// The initial ranges for a store with an empty disk. If there are none, the store waits for
   /// replicas from other nodes.
   virtual std::vector<range::Descriptor> first_ranges() = 0;

@@ -360,7 +360,7 @@ void Store::answer(std::uint64_t id, NodeId from, range::Reply reply) {
 
 void Store::hear(NodeId from, wire::StoreFrame frame) {
   // Do not wait for the next tick, because the other nodes accept an outdated node at once.
-  if (environment_.disk_health().is_apart() && SKALD_GUARD(Guard::kApartNeverAcks)) return;
+  if (environment_.is_apart() && SKALD_GUARD(Guard::kApartNeverAcks)) return;
   if (const auto* other = std::get_if<wire::Other>(&frame)) {
     return application_.hear(from, other->bytes);
   }
