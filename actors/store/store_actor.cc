@@ -226,7 +226,7 @@ void StoreActor::on_round() noexcept {
   carry_out();
 }
 
-void StoreActor::deliver(host::Mail mail) {
+void StoreActor::deliver(host::Mail& mail) {
   for (auto& [range, begun] : mail.replicas) {
     if (begun) {
       replicas_[range] = spawn_pinned<ReplicaActor, caf::hidden>(loop(), std::move(begun));

@@ -53,7 +53,7 @@ class StoreActor final : public Pinned, private Loop::Client {
   void query(PartWanted wanted, const caf::actor& who);
   admin::StoreReport report(admin::ReportWanted wanted);
   void on_round() noexcept override;
-  void deliver(host::Mail mail);
+  void deliver(host::Mail& mail);
 
   void carry_out();
   bool send_frame(const host::Frame& frame);

@@ -75,6 +75,7 @@ bool Placement::holds_all() const {
 
 std::optional<Announcement> Placement::announce(std::uint64_t now_ms, bool has_caught_up) {
   std::vector<std::pair<range::Epoch, bool>> now;
+  now.reserve(host_->ranges().size() + 1);
   for (const auto& [id, range] : host_->ranges()) {
     now.emplace_back(range->epoch(), range->leads_up_to_date());
   }

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "config/base/notice.h"
+#include "config/base/reuse.h"
 #include "config/base/standing.h"
 #include "kv/landscape/landscape.h"
 #include "kv/range/load.h"
@@ -127,13 +128,12 @@ struct Ready {
   void notice(Notice::Level level, const std::string& store, const std::string& text) {
     notices.push_back({level, "store " + store + ": " + text});
   }
-  /// Resets all fields. Keeps the capacity of `frames`, because in a cluster nearly every round
-  /// sends some.
   void clear() {
-    std::vector<Frame> kept = std::move(frames);
-    kept.clear();
-    *this = {};
-    frames = std::move(kept);
+    reuse(serve_until_us, frames, flush_before_log, log.replicas, log.records, commit, is_log_lazy,
+          fetches, flush, tidy, rewrite_log, trim_memory, to_free, reopen, tick_period_ms,
+          tick_within_ms, round_within_us, notices, findings, failing, announcement, untimed,
+          started, waits_for, handed_over, replies);
+    if (!soundness) soundness = {};
   }
 };
 

@@ -37,13 +37,13 @@ void Replicas::match() {
       shown_[id] = std::max(applied, replica->replays_to());
     }
     replica->end();
-    mail_.replicas.emplace_back(id, nullptr);
+    changes_.emplace_back(id, nullptr);
     return true;
   });
   if (!host_) return;
   for (const auto& [id, range] : host_->ranges()) {
     if (all_.contains(id)) continue;
-    mail_.replicas.emplace_back(id, all_[id] = application_.make_replica(range));
+    changes_.emplace_back(id, all_[id] = application_.make_replica(range));
     // An entry that the log lacks was promised to nobody, or comes with the next serve lease.
     if (const auto shown = shown_.extract(id))
       all_[id]->replay_to(std::min(shown.mapped(), range->raft().last_index()));
@@ -52,17 +52,19 @@ void Replicas::match() {
 
 /// Drops the ticks of idle ranges, but only on a standalone node. In a cluster even an idle range
 /// needs ticks, for heartbeats and elections.
-Mail Replicas::take_mail(std::uint64_t wall_ms) {
+Mail& Replicas::take_mail(std::uint64_t wall_ms) {
   match();
-  if (host_ && host_->has_inputs()) mail_.inputs = host_->take_inputs();
+  mail_.replicas.clear();
+  mail_.replicas.swap(changes_);
+  host_ ? host_->take_inputs(mail_.inputs) : mail_.inputs.clear();
+  if (!options_.alone) return mail_;
   const auto is_tick = [](const auto& input) {
     return std::holds_alternative<range::Ticked>(input);
   };
   std::erase_if(mail_.inputs, [&](const auto& one) {
-    return options_.alone && std::ranges::all_of(one.second, is_tick) &&
-           find(one.first)->is_idle(wall_ms);
+    return std::ranges::all_of(one.second, is_tick) && find(one.first)->is_idle(wall_ms);
   });
-  return std::exchange(mail_, {});
+  return mail_;
 }
 
 void Replicas::tell(Notice::Level level, RangeId id, const std::string& text) {
@@ -100,10 +102,10 @@ Result<bool> Replicas::apply(store::DataStore& data, Digests& digests, bool has_
     }
     if (replica.has_machine()) publish(replica);
   }
-  const std::vector<RangeId> to_apply = host_->to_apply();
-  for (const RangeId id : to_apply) {
-    const std::size_t bytes = options_.apply_bytes / std::min(to_apply.size(), kApplySharesMax);
-    store::DataBatch batch = host_->apply(id, bytes, [&data] { return data.allocate_space(); });
+  to_apply_ = host_->to_apply(std::move(to_apply_));
+  for (const RangeId id : to_apply_) {
+    const std::size_t bytes = options_.apply_bytes / std::min(to_apply_.size(), kApplySharesMax);
+    store::DataBatch& batch = host_->apply(id, bytes, [&data] { return data.allocate_space(); });
     maintenance_.applied(batch, find(id));
     if (options_.in_memory && !options_.reads_data) batch.writes.clear();
     if (const Status written = data.write(batch); !written) return written.error();
@@ -114,13 +116,14 @@ Result<bool> Replicas::apply(store::DataStore& data, Digests& digests, bool has_
       if (const auto bulk = replica.bulk_prefix(write.key); !bulk.empty())
         maintenance_.erased_bulk(write, bulk);
     }
+    batch.clear();
     if (const auto& halted = replica.range().halted()) {
       report_halt(id, halted->message, has_started);
     } else {
       publish(replica);
     }
   }
-  return !to_rebuild.empty() || !to_apply.empty();
+  return !to_rebuild.empty() || !to_apply_.empty();
 }
 
 /// Makes the range's applied state visible to topic matching. This must happen before the commands

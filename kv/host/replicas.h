@@ -23,8 +23,8 @@ namespace skald::host {
 struct Mail {
   /// Newly created replicas. A null pointer means that the range's replica has ended.
   std::vector<std::pair<RangeId, std::shared_ptr<Replica>>> replicas;
-  /// Inputs for Replica::step(), with at most one element per range.
-  std::vector<std::pair<RangeId, range::Inputs>> inputs;
+  /// Inputs for Replica::step(). Those that the owners leave here give their memory to later ones.
+  range::InputsByRange inputs;
 };
 
 class Replicas {
@@ -43,9 +43,9 @@ class Replicas {
   Replica* find(RangeId range) const;
   const std::map<RangeId, std::shared_ptr<Replica>>& all() const { return all_; }
 
-  /// Returns and clears the pending work for the replicas' owners. `wall_ms` is the node's time at
-  /// the last tick.
-  Mail take_mail(std::uint64_t wall_ms);
+  /// Returns the new work for the replicas' owners, which is valid until the next call. `wall_ms`
+  /// is the node's time at the last tick.
+  Mail& take_mail(std::uint64_t wall_ms);
   /// Returns true if there was something to rebuild or apply, and an Error if the data store has
   /// failed. `has_started`: the store has begun to serve.
   Result<bool> apply(store::DataStore& data, Digests& digests, bool has_started);
@@ -66,7 +66,9 @@ class Replicas {
   std::map<RangeId, std::shared_ptr<Replica>> all_;
   std::map<RangeId, raft::Index> shown_;  // what the replicas had applied when the store failed
   std::uint64_t matched_ = 0;             // StoreHost::version() at the last match()
+  decltype(Mail::replicas) changes_;      // for the next Mail
   Mail mail_;
+  std::vector<RangeId> to_apply_;  // during apply()
 };
 
 }  // namespace skald::host

@@ -1,6 +1,7 @@
 #include "kv/host/requests.h"
 
 #include <algorithm>
+#include <iterator>
 #include <variant>
 
 namespace skald::host {
@@ -18,17 +19,19 @@ std::size_t weight(const wire::Request& request) {
 std::size_t weight(const wire::Reply& reply) { return reply.reply.bytes.size() + 64; }
 
 template <class Item>
-void in_frames(std::map<NodeId, std::vector<Item>>& gathered, Ready& ready) {
+void in_frames(FlatMap<NodeId, std::vector<Item>>& gathered, Ready& ready) {
   for (auto& [node, items] : gathered) {
-    std::vector<Item> frame;
+    auto first = items.begin();
     std::size_t bytes = 0;
-    for (Item& item : items) {
-      bytes += weight(item);
-      frame.push_back(std::move(item));
-      if (bytes < kFrameBytes && &item != &items.back()) continue;
-      ready.frames.push_back({node, Frame::Channel::bulk, std::exchange(frame, {})});
+    for (auto at = first; at != items.end(); bytes += weight(*at++)) {
+      if (bytes < kFrameBytes) continue;
+      std::vector<Item> full(std::make_move_iterator(first), std::make_move_iterator(at));
+      ready.frames.push_back({node, Frame::Channel::bulk, std::move(full)});
+      first = at;
       bytes = 0;
     }
+    items.erase(items.begin(), first);
+    ready.frames.push_back({node, Frame::Channel::bulk, std::move(items)});
   }
   gathered.clear();
 }
@@ -67,9 +70,9 @@ Requests::Open* Requests::original_of(const wire::Request& request, NodeId at) {
   return found == open_.rend() ? nullptr : &*found;
 }
 
-std::vector<wire::Request> Requests::take_local(std::uint64_t wall_us) {
+void Requests::take_local(std::uint64_t wall_us, std::vector<wire::Request>& due) {
   local_due_us_ = wall_us + proposing_.release(wall_us);
-  return proposing_.holds() ? std::vector<wire::Request>() : std::exchange(local_, {});
+  if (!proposing_.holds()) due.swap(local_);
 }
 
 bool Requests::answer(std::uint64_t id, NodeId from, range::Reply reply) {

@@ -10,11 +10,11 @@
 
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <tuple>
 #include <utility>
 #include <vector>
 
+#include "config/base/flat_map.h"
 #include "kv/host/ready.h"
 #include "kv/route/commit_interval.h"
 
@@ -58,8 +58,9 @@ class Requests {
   /// let the repetition have its reply, replace its origin.
   Open* original_of(const wire::Request& request, NodeId at);
   bool has_local() const { return !local_.empty(); }
-  /// Returns the requests for this node if their turn has come. `wall_us` is node time.
-  std::vector<wire::Request> take_local(std::uint64_t wall_us);
+  /// Moves the requests for this node into the empty `due`, if their turn has come. `wall_us` is
+  /// node time.
+  void take_local(std::uint64_t wall_us, std::vector<wire::Request>& due);
   /// Delivers a reply; `from` is 0 for a local range. Only the node that was asked can answer.
   /// Returns true if the request was open and originated on the local node.
   bool answer(std::uint64_t id, NodeId from, range::Reply reply);
@@ -95,8 +96,8 @@ class Requests {
   route::CommitInterval forwarding_;  // for to_peers_
   std::vector<wire::Request> local_;
   std::uint64_t local_due_us_ = 0;  // as of the last take_local()
-  std::map<NodeId, std::vector<wire::Request>> to_peers_;
-  std::map<NodeId, std::vector<wire::Reply>> for_peers_;
+  FlatMap<NodeId, std::vector<wire::Request>> to_peers_;
+  FlatMap<NodeId, std::vector<wire::Reply>> for_peers_;
   std::vector<std::pair<Requester, Replies>> for_requesters_;
 };
 

@@ -270,7 +270,8 @@ void Store::pass_requests() {
   // Refresh the wall time, because an Attach command derives a new session's incarnation number
   // from it. A stale time could give the new session a lower number than a previous session had.
   host_->set_wall(wall_us);
-  for (wire::Request& request : requests_.take_local(wall_us)) {
+  requests_.take_local(wall_us, passing_);
+  for (wire::Request& request : passing_) {
     if (!may_stamp && needs_stamp(request)) {
       answer(id_of(request), {}, {range::Outcome::kBusy, {}, 0, {}, {}});
     } else if (auto* data = std::get_if<range::DataRequest>(&request.body)) {
@@ -281,6 +282,7 @@ void Store::pass_requests() {
       host_->manage(request.range, std::get<range::ManageRequest>(request.body));
     }
   }
+  reuse(passing_);
 }
 
 /// A router repeats a command after a fixed time. But while the first copy may still be on its way,
@@ -609,9 +611,10 @@ bool Store::gather() {
   if (has_chunk && fail(write_chunk())) return false;
   if (!options_.alone) scrub();
   pass_requests();  // those of the replicas, and of the tick
-  range::HostReady from = host_->take_ready();
-  if (from.empty()) return has_chunk || host_->has_inputs();
-  take(from);
+  host_->take_ready(taken_);
+  if (taken_.empty()) return has_chunk || host_->has_inputs();
+  take(taken_);
+  taken_.clear();
   return true;
 }
 
@@ -631,7 +634,7 @@ void Store::take(range::HostReady& from) {
     SKALD_ASSERT(ready_.log.empty());  // the shell has carried out the previous Ready
     ready_.flush_before_log = from.flush && !is_log_only();
     ready_.is_log_lazy = has_log && lazy_.add(from.commit, bytes, may_be_lost(from));
-    ready_.log = std::move(from.log);
+    if (has_log) ready_.log = std::move(from.log);
     ready_.commit = from.commit;
     if (has_log) rewrite_.submitted(from.commit);
     ready_.fetches = std::move(from.fetches);

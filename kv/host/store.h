@@ -136,7 +136,7 @@ class Store {
 
   // -- a round. A result of true means that work was done and more may follow.
 
-  Mail take_mail() {
+  Mail& take_mail() {
     pass_requests();
     return replicas_.take_mail(wall_ms_);
   }
@@ -211,6 +211,8 @@ class Store {
   std::unique_ptr<range::StoreHost> host_;
   Placement placement_{options_, host_, application_};
   Requests requests_{environment_.wall_us() << 8, options_.commit_interval_us};
+  std::vector<wire::Request> passing_;  // during pass_requests()
+  range::HostReady taken_;              // during gather()
   LazyWrites lazy_;
   IdleMode idle_{options_.alone, environment_, ready_};
   Maintenance maintenance_{data_, ready_, options_.flush_bytes};

@@ -148,7 +148,7 @@ void Raft::accept(const Append& append) {
   commit_to(std::min(append.commit, proven));
 }
 
-void Raft::append_entries(std::vector<Entry> entries) {
+void Raft::append_entries(std::span<const Entry> entries) {
   std::vector<std::pair<Index, Config>> configs;
   for (const Entry& entry : entries) {
     if (entry.kind != EntryKind::kConfig) continue;
@@ -156,7 +156,7 @@ void Raft::append_entries(std::vector<Entry> entries) {
     SKALD_ASSERT(decoded.ok());
     configs.emplace_back(entry.index, std::move(decoded->config));
   }
-  log_.append(std::move(entries));
+  log_.append(entries);
   for (const auto& [index, config] : configs) config_appended(index, config);
 }
 

@@ -66,15 +66,15 @@ Index Log::stable() const {
   return offset_ - 1;
 }
 
-void Log::append(std::vector<Entry> entries) {
+void Log::append(std::span<const Entry> entries) {
   if (entries.empty()) return;
   const Index first = entries.front().index;
   SKALD_ASSERT(first >= first_index());
   SKALD_ASSERT(first <= last_index() + 1);
   if (first <= last_index()) truncate_from(first);
-  for (Entry& entry : entries) {
+  for (const Entry& entry : entries) {
     SKALD_ASSERT(entry.index == last_index() + 1);
-    tail_.push_back(std::move(entry));
+    tail_.push_back(entry);
   }
 }
 

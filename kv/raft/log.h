@@ -17,6 +17,7 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include "kv/raft/log_view.h"
@@ -48,7 +49,7 @@ class Log {
   Index stable() const;
 
   /// Appends the entries. Existing entries at or after the first new index are removed first.
-  void append(std::vector<Entry> entries);
+  void append(std::span<const Entry> entries);
   /// Discards all entries. The log then begins right after the snapshot.
   void restore(const SnapshotMeta& meta);
   bool installing() const { return snapshot_.has_value(); }

@@ -15,15 +15,12 @@ Fetch MemoryLog::entries(Index low, Index high, std::size_t bytes_max) const {
   SKALD_ASSERT(low < high);
   SKALD_ASSERT(high <= last_index() + 1);
   if (low <= base_index_) return {Fetch::Status::kCompacted, {}};
-  Fetch fetch;
-  std::size_t bytes = 0;
-  for (Index index = low; index < high; ++index) {
-    const Entry& entry = entries_[index - base_index_ - 1];
-    bytes += entry.bytes();
-    if (!fetch.entries.empty() && bytes > bytes_max) break;
-    fetch.entries.push_back(entry);
-  }
-  return fetch;
+  const auto first = entries_.begin() + static_cast<std::ptrdiff_t>(low - base_index_ - 1);
+  const auto last = first + static_cast<std::ptrdiff_t>(high - low);
+  auto end = first + 1;
+  for (std::size_t bytes = first->bytes(); end != last && (bytes += end->bytes()) <= bytes_max;)
+    ++end;
+  return {Fetch::Status::kOk, {first, end}};
 }
 
 void MemoryLog::append(const std::vector<Entry>& entries) {

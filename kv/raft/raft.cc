@@ -1,5 +1,5 @@
 // The parts of Raft that all roles share: changes of term, the inputs tick(), step() and written(),
-// and the assembly of the output in take_ready().
+// and the assembly of the output in ready().
 #include "kv/raft/raft.h"
 
 #include <algorithm>
@@ -200,7 +200,7 @@ void Raft::event(Event::Kind kind, Index index, ReplicaId peer) {
 }
 
 void Raft::send(ReplicaId to, Term term, Body body) {
-  outbox_.push_back({id(), to, term, std::move(body)});
+  pending_.messages.push_back({id(), to, term, std::move(body)});
 }
 
 /// Sends the message. If `wait` is set, holds it back until our term and vote are durable. Only the
@@ -225,7 +225,7 @@ void Raft::written(std::uint64_t write_number) {
     applying_bytes_ = 0;
   }
   while (!held_.empty() && held_.front().after_write <= write_number) {
-    outbox_.push_back(std::move(held_.front().message));
+    pending_.messages.push_back(std::move(held_.front().message));
     held_.pop_front();
   }
   if (own_vote_pending_ && hard_state_write_ <= write_number) {
@@ -261,31 +261,26 @@ void Raft::peer_disconnected(ReplicaId peer) {
   if (wait == 0) campaign();
 }
 
-Ready Raft::take_ready() {
+Ready& Raft::ready() {
   if (leads()) {
     flush_leader();
   } else {
     flush_ack();
   }
-  Ready ready = std::move(pending_);
-  pending_ = Ready{};
-  ready.messages = std::move(outbox_);
-  outbox_.clear();
-  take_write(ready);
-  take_committed(ready);
-  return ready;
+  take_write(pending_);
+  take_committed(pending_);
+  return pending_;
 }
 
 void Raft::take_write(Ready& ready) {
   if (!log_.has_unwritten() && !hard_state_dirty_) return;
-  Write write;
+  Write& write = ready.write.emplace();
   write.number = log_.last_issued() + 1;
   write.snapshot = log_.take_unwritten_snapshot();
   write.entries = log_.take_unwritten();
   write.hard_state = {term_, vote_, commit_};
   hard_state_dirty_ = false;
   log_.write_issued(write.number, ticks_);
-  ready.write = std::move(write);
 }
 
 /// Hands out committed entries even before they are synced here. A quorum has synced them, so a

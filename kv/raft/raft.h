@@ -20,6 +20,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -102,7 +103,10 @@ class Raft {
   /// whether it succeeded.
   void snapshot_finished(ReplicaId to, Index index, bool ok);
 
-  Ready take_ready();
+  Ready take_ready() { return std::exchange(ready(), {}); }
+  /// Like take_ready(), but the Ready stays here, so that its memory is reused. Clear it before the
+  /// next call that is not const.
+  Ready& ready();
 
   // State.
 
@@ -195,7 +199,7 @@ class Raft {
   void on_heartbeat(const Message& message, const Heartbeat& heartbeat);
   void on_install_snapshot(const Message& message, const InstallSnapshot& install);
   void flush_ack();
-  void append_entries(std::vector<Entry> entries);
+  void append_entries(std::span<const Entry> entries);
   void commit_to(Index index);
   void remember_terms();
 
@@ -312,9 +316,8 @@ class Raft {
   ReadQueue reads_;
   std::uint64_t next_read_id_;
 
-  std::vector<Message> outbox_;
   std::deque<Held> held_;
-  Ready pending_;  ///< reads, snapshots and events for the next Ready
+  Ready pending_;  ///< the next Ready; ready() adds its write and the committed entries
 };
 
 }  // namespace skald::raft

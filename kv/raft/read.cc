@@ -53,6 +53,7 @@ std::uint64_t Raft::quorum_round() const {
 }
 
 void Raft::update_anchor() {
+  if (round_stamps_.empty()) return;
   const std::uint64_t answered = quorum_round();
   while (!round_stamps_.empty() && round_stamps_.front().first <= answered) {
     anchor_ = round_stamps_.front().second;
@@ -61,6 +62,7 @@ void Raft::update_anchor() {
 }
 
 void Raft::release_reads() {
+  if (reads_.waiting.empty()) return;
   const std::uint64_t answered = quorum_round();
   const bool wait = SKALD_GUARD(Guard::kReadQuorum);
   while (!reads_.waiting.empty()) {

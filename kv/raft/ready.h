@@ -27,6 +27,7 @@
 #include <optional>
 #include <vector>
 
+#include "config/base/reuse.h"
 #include "kv/raft/message.h"
 
 namespace skald::raft {
@@ -99,6 +100,7 @@ struct Ready {
     return messages.empty() && !write && committed.empty() && reads.empty() && snapshots.empty() &&
            events.empty();
   }
+  void clear() { reuse<kFewReusedBytes>(messages, write, committed, reads, snapshots, events); }
 };
 
 }  // namespace skald::raft

@@ -25,7 +25,7 @@ constexpr std::size_t kDeferredBytesMax = 256u << 10;
 void Raft::tick_leader() {
   // Ticks come in bursts in a store's idle mode. One round is enough for a burst, and CheckQuorum
   // does not count the rest of it, because idle followers answer late.
-  const bool is_begun = std::ranges::any_of(outbox_, [this](const Message& message) {
+  const bool is_begun = std::ranges::any_of(pending_.messages, [this](const Message& message) {
     const auto* heartbeat = std::get_if<Heartbeat>(&message.body);
     return heartbeat != nullptr && heartbeat->round != 0 && message.term == term_;
   });
@@ -131,13 +131,11 @@ Proposal Raft::propose_noop() {
 }
 
 void Raft::append_own(EntryKind kind, Payload data) {
-  Entry entry{term_, last_index() + 1, kind, std::move(data)};
+  const Entry entry{term_, last_index() + 1, kind, std::move(data)};
   uncommitted_.push_back({entry.index, entry.bytes()});
   uncommitted_bytes_ += entry.bytes();
   unreleased_bytes_ += entry.bytes();
-  std::vector<Entry> entries;
-  entries.push_back(std::move(entry));
-  append_entries(std::move(entries));
+  append_entries({&entry, 1});
   if (kind != EntryKind::kCommand) hurry();
   if (unreleased_bytes_ >= kDeferredBytesMax) release_deferred();
 }
@@ -227,6 +225,7 @@ void Raft::acked(ReplicaId peer, Progress& progress, Index index) {
 /// Commits the entries that a quorum has acked (5.3, 5.4.2). A leader may count only entries of its
 /// own term.
 void Raft::maybe_commit() {
+  if (commit_ == last_index()) return;
   const Index own = SKALD_GUARD(Guard::kLeaderCountsSynced) ? log_.stable() : last_index();
   const auto reached = [this, own](ReplicaId voter) {
     return voter == id() ? own : progress_.at(voter).match;

@@ -41,8 +41,7 @@ Status Applier::load_local(std::string_view key, std::string_view value) {
   return key == kStampKey ? kStampFormat.read(value, stamp_us_) : channels_.load(key, value);
 }
 
-ApplyResult Applier::apply(const std::vector<raft::Entry>& entries) {
-  ApplyResult result;
+void Applier::apply(std::span<const raft::Entry> entries, ApplyResult& result) {
   for (const raft::Entry& entry : entries) {
     SKALD_ASSERT(entry.index == applied_.index + 1);
     if (Status status = apply_one(entry, result); !status.ok()) {
@@ -55,7 +54,6 @@ ApplyResult Applier::apply(const std::vector<raft::Entry>& entries) {
     if (result.split || mark_ != 0) break;
   }
   if (result.entries > 0) finish(result);
-  return result;
 }
 
 ApplyResult Applier::pass_over(const raft::Entry& entry) {
@@ -77,9 +75,7 @@ ApplyResult Applier::pass_over(const raft::Entry& entry) {
 /// Adds the range's bookkeeping (command channels, time stamp, descriptor, applied index) to the
 /// write batch, so that it is stored atomically with the entries' own writes.
 void Applier::finish(ApplyResult& result) {
-  for (auto& [key, value] : channels_.take_changes()) {
-    result.batch.writes.push_back({record_.local_space, key, std::move(value)});
-  }
+  channels_.take_changes(record_.local_space, result.batch);
   if (stamp_changed_) {
     auto [key, value] = stamp_record(stamp_us_);
     result.batch.put(record_.local_space, std::move(key), std::move(value));
@@ -166,6 +162,7 @@ Status Applier::apply_user(const ApplyContext& context, const UserCommand& comma
   CommandChannels::Check check;
   if (!own) check = channels_.check(command.channel, command.seq);
   using Verdict = CommandChannels::Verdict;
+  const bool is_next = !own && check.verdict == Verdict::apply;
   if (check.verdict == Verdict::answered && !SKALD_GUARD(Guard::kChannelOnce)) {
     check.verdict = Verdict::apply;
   }
@@ -184,8 +181,9 @@ Status Applier::apply_user(const ApplyContext& context, const UserCommand& comma
       Result<MachineResult> done = run_machine(context, command.bytes, result);
       if (!done) return done.error();
       reply.bytes = std::move(done->reply);
-      if (!own && channels_.check(command.channel, command.seq).verdict == Verdict::apply) {
-        channels_.record(command.channel, command.seq, done->stored_reply.value_or(reply.bytes));
+      if (is_next) {
+        channels_.record(command.channel, command.seq,
+                         done->stored_reply ? *done->stored_reply : reply.bytes);
       }
       break;
     }

@@ -13,10 +13,12 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "config/base/reuse.h"
 #include "kv/raft/types.h"
 #include "kv/range/command.h"
 #include "kv/range/command_channels.h"
@@ -54,6 +56,11 @@ struct ApplyResult {
   bool visible = false;         ///< the results of topic matches may have changed
   std::size_t entries = 0;      ///< how many of the entries passed to apply() were applied
   std::optional<Error> halted;  ///< set if the next entry cannot be understood
+
+  void clear() {
+    batch.clear();
+    reuse(answers, effects, split, descriptor_changed, visible, entries, halted);
+  }
 };
 
 /// Returns the key and value under which a replica stores the time stamp of its last command.
@@ -71,8 +78,8 @@ class Applier {
   Status load_local(std::string_view key, std::string_view value);
 
   /// Applies `entries` in order, but stops after a split or a mark.
-  /// Requires: the first entry directly follows applied().
-  ApplyResult apply(const std::vector<raft::Entry>& entries);
+  /// Requires: the first entry directly follows applied(), and `result` is clear.
+  void apply(std::span<const raft::Entry> entries, ApplyResult& result);
   /// Skips an entry that apply() could not understand. Its command channel continues with the next
   /// command, and a retry of the skipped one gets an empty reply. The machine's state in memory is
   /// unreliable afterwards.

@@ -7,7 +7,14 @@ namespace skald::range {
 constexpr Format kCommandFormat{1, "range command"};
 constexpr Format kContextFormat{1, "configuration context"};
 
-std::string encode(const Command& command) { return kCommandFormat.encode(command.level, command); }
+std::string encode(const Command& command) {
+  constexpr std::size_t kUsualHeadBytes = 48;
+  std::string out;
+  if (const auto* user = std::get_if<UserCommand>(&command.body))
+    out.reserve(kUsualHeadBytes + user->bytes.size());
+  kCommandFormat.append(out, command.level, command);
+  return out;
+}
 
 std::uint32_t level_of_command(std::string_view bytes) {
   Reader in(bytes);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "config/base/fields.h"
+#include "config/base/reuse.h"
 #include "kv/range/command_channels.h"
 
 namespace skald::range {
@@ -47,13 +48,12 @@ std::string slot_value(std::uint64_t seq, const std::string& reply) {
 
 }  // namespace
 
-std::vector<std::pair<std::string, std::optional<std::string>>> CommandChannels::take_changes() {
-  std::vector<std::pair<std::string, std::optional<std::string>>> changes;
-  for (const auto& [channel, changed] : std::exchange(changed_channels_, {})) {
+void CommandChannels::take_changes(store::Space space, store::DataBatch& batch) {
+  for (const auto& [channel, changed] : changed_channels_) {
     const auto at = channels_.find(channel);
     if (at == channels_.end()) {
       for (std::size_t slot = 0; slot < changed.slots_gone; ++slot) {
-        changes.emplace_back(slot_key(channel, slot), std::nullopt);
+        batch.erase(space, slot_key(channel, slot));
       }
       continue;
     }
@@ -61,13 +61,13 @@ std::vector<std::pair<std::string, std::optional<std::string>>> CommandChannels:
     const std::uint64_t kept = last.seq - last.replies.size();
     for (std::uint64_t seq = std::max(changed.since, kept) + 1; seq <= last.seq; ++seq) {
       const std::size_t slot = (seq - 1) % kChannelWindow;
-      changes.emplace_back(slot_key(channel, slot), slot_value(seq, last.replies[slot]));
+      batch.put(space, slot_key(channel, slot), slot_value(seq, last.replies[slot]));
     }
   }
-  for (const NodeId node : std::exchange(changed_ends_, {})) {
-    changes.emplace_back(end_key(node), end_value(ended_.at(node)));
-  }
-  return changes;
+  reuse<kFewReusedBytes>(changed_channels_);
+  for (const NodeId node : changed_ends_)
+    batch.put(space, end_key(node), end_value(ended_.at(node)));
+  changed_ends_.clear();
 }
 
 std::vector<std::pair<std::string, std::string>> CommandChannels::pieces() const {

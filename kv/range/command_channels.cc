@@ -1,7 +1,5 @@
 #include "kv/range/command_channels.h"
 
-#include <utility>
-
 #include "config/base/assert.h"
 
 namespace skald::range {
@@ -54,17 +52,16 @@ CommandChannels::Check CommandChannels::check(const CommandChannelId& channel,
 }
 
 void CommandChannels::record(const CommandChannelId& channel, std::uint64_t seq,
-                             std::string reply) {
+                             std::string_view reply) {
   SKALD_ASSERT(check(channel, seq).verdict == Verdict::apply);
-  changed_channels_.try_emplace(channel, Changed{seq - 1, 0});
+  if (!changed_channels_.contains(channel)) changed_channels_[channel].since = seq - 1;
   Last& last = channels_[channel];
   last.seq = seq;
   const std::size_t slot = (seq - 1) % kChannelWindow;
-  if (slot == last.replies.size()) {
-    last.replies.push_back(std::move(reply));
-  } else {
-    last.replies[slot] = std::move(reply);
-  }
+  std::string& kept =
+      slot == last.replies.size() ? last.replies.emplace_back() : last.replies[slot];
+  kept = reply;
+  if (kept.capacity() > 2 * kept.size() + sizeof kept) kept.shrink_to_fit();
 }
 
 void CommandChannels::end_epoch(LivenessEpoch epoch) {

@@ -18,16 +18,17 @@
 
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "config/base/flat_map.h"
 #include "config/base/ids.h"
 #include "config/base/result.h"
 #include "kv/range/state_machine.h"
+#include "kv/store/data_types.h"
 
 namespace skald::range {
 
@@ -55,7 +56,7 @@ class CommandChannels {
   Check check(const CommandChannelId& channel, std::uint64_t seq) const;
 
   /// Remembers that the command was applied. Requires: check(channel, seq) returned apply.
-  void record(const CommandChannelId& channel, std::uint64_t seq, std::string reply);
+  void record(const CommandChannelId& channel, std::uint64_t seq, std::string_view reply);
 
   /// Forgets the channels of the epoch. Refuses this epoch and all earlier ones of its node from
   /// now on.
@@ -71,9 +72,9 @@ class CommandChannels {
   std::uint64_t next(const CommandChannelId& channel) const;
   std::size_t size() const { return channels_.size(); }
 
-  /// Returns the records that have changed since the last call. A record without a value must be
-  /// deleted. Each reply has a record of its own, so a command rewrites only one small record.
-  std::vector<std::pair<std::string, std::optional<std::string>>> take_changes();
+  /// Adds the records that have changed since the last call to `batch`. Each reply has a record of
+  /// its own, so a command rewrites only one small record.
+  void take_changes(store::Space space, store::DataBatch& batch);
   /// Returns the whole state as records to store, sorted by key. The child of a split starts with
   /// them.
   std::vector<std::pair<std::string, std::string>> pieces() const;
@@ -103,8 +104,8 @@ class CommandChannels {
               std::string_view reply);
 
   std::map<CommandChannelId, Last> channels_;
-  std::map<NodeId, EpochNumber> ended_;                   // each node's newest epoch that has ended
-  std::map<CommandChannelId, Changed> changed_channels_;  // changed since the last take_changes()
+  std::map<NodeId, EpochNumber> ended_;                  // each node's newest epoch that has ended
+  FlatMap<CommandChannelId, Changed> changed_channels_;  // changed since the last take_changes()
   std::set<NodeId> changed_ends_;
 };
 

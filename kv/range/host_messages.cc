@@ -133,6 +133,7 @@ void StoreHost::on(StoreId from, const MembershipQuery& body) {
 /// Answers other stores' membership queries. Each query first waits for a linearizable read, which
 /// proves that this replica is still the leader.
 void StoreHost::answer_queries(Range& range, std::vector<RangeReady::Answer>& replies) {
+  if (replies.empty()) return;
   for (const RangeReady::Answer& answer : replies) {
     const auto found = queries_.find(answer.id);
     if (found == queries_.end()) continue;
@@ -266,7 +267,7 @@ void StoreHost::finish_removals(HostReady& ready) {
     std::erase_if(ready.log.replicas,
                   [&write](const store::ReplicaWrite& other) { return other.who == write.who; });
     ready.log.replicas.push_back(std::move(write));
-    to_issue_.push_back({id, range.id(), slots_.at(id).instance, 0, true});
+    issued_.push_back({next_commit_, id, slots_.at(id).instance, 0, true});
   }
 }
 

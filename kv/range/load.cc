@@ -40,11 +40,11 @@ bool LoadMeter::on_command(std::size_t bytes, std::uint64_t now_us) {
 /// Adds `key` to the sample. Once the sample is full, the key replaces a random older one, so that
 /// the sample reflects recent commands.
 void LoadMeter::sample(std::string_view key) {
-  std::string kept(key.substr(0, kSampleKeyBytes));
+  const std::string_view kept = key.substr(0, kSampleKeyBytes);
   if (samples_.size() < kSamples) {
-    samples_.push_back(std::move(kept));
+    samples_.emplace_back(kept);
   } else {
-    samples_[random_.below(kSamples)] = std::move(kept);
+    samples_[random_.below(kSamples)] = kept;
   }
 }
 
@@ -58,9 +58,9 @@ LoadReport LoadMeter::report(const Boundary& boundary, std::uint64_t now_us) {
   report.operations_per_s = operations_.per_s(now_us);
   report.bytes_per_s = bytes_.per_s(now_us);
   if (samples_.size() < kSamples / 2) return report;
-  std::vector<std::string> sorted = samples_;
+  std::vector<std::string_view> sorted(samples_.begin(), samples_.end());
   std::sort(sorted.begin(), sorted.end());
-  const std::string& middle = sorted[sorted.size() / 2];
+  const std::string_view middle = sorted[sorted.size() / 2];
   if (middle > sorted[sorted.size() / kSmallestShare]) report.median = middle;
   return report;
 }

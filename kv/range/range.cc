@@ -1,6 +1,8 @@
 #include "kv/range/range.h"
 
 #include <algorithm>
+#include <array>
+#include <iterator>
 
 #include "config/base/assert.h"
 #include "kv/range/guards.h"
@@ -187,7 +189,7 @@ void Range::propose(std::uint64_t id, std::string bytes) {
     reply(id, refusal(proposal.refusal));
     return;
   }
-  proposed_[proposal.index] = {proposal.term, id, false};
+  proposed_[proposal.index] = {proposal.term, id};
 }
 
 /// Answers the command at `index`. If the range uses serve leases, the reply is held back until the
@@ -262,8 +264,7 @@ void Range::answer_reads() {
 
 void Range::written(std::uint64_t write_number) {
   while (!issued_.empty() && issued_.front().number <= write_number) {
-    const raft::Write write = std::move(issued_.front());
-    issued_.pop_front();
+    const raft::Write& write = issued_.front();
     if (write.snapshot) {
       view_.reset(write.snapshot->index, write.snapshot->term);
       SKALD_ASSERT(installing_.has_value());
@@ -282,6 +283,7 @@ void Range::written(std::uint64_t write_number) {
       applier_->machine().rebuild_start();
     }
     view_.append(write.entries);
+    issued_.pop_front();
   }
   raft_.written(write_number);
 }
@@ -290,10 +292,13 @@ void Range::defer_like(const Range& other) {
   const auto is_steady = [](const Range& range) {
     return range.leads_up_to_date() && range.raft_.config().outgoing.empty();
   };
-  if (!is_steady(*this) || !is_steady(other) || raft_.commit() < raft_.last_index()) return;
+  if (&other == this || !is_steady(*this) || !is_steady(other) ||
+      raft_.commit() < raft_.last_index())
+    return;
   const std::vector<ReplicaId>& theirs = other.raft_.config().voters;
   if (raft_.config().voters.size() != theirs.size()) return;
-  std::vector<std::pair<ReplicaId, bool>> choice;
+  std::array<std::pair<ReplicaId, bool>, raft::kMembersMax> choice;
+  std::size_t chosen = 0;
   for (const ReplicaId voter : raft_.config().voters) {
     if (voter == id()) continue;
     const Replica* twin = other.descriptor().on(store_of(voter).value_or(StoreId{}));
@@ -302,9 +307,10 @@ void Range::defer_like(const Range& other) {
     const bool keeps_up = raft_.progress().at(voter).flow == raft::Progress::Flow::kReplicate;
     const bool deferred = other.raft_.progress().at(twin->id).deferred;
     if (!deferred && !keeps_up) return;
-    choice.emplace_back(voter, deferred);
+    choice.at(chosen++) = {voter, deferred};
   }
-  for (const auto& [voter, deferred] : choice) raft_.set_deferred(voter, deferred);
+  for (const auto& [voter, deferred] : std::span(choice).first(chosen))
+    raft_.set_deferred(voter, deferred);
 }
 
 std::unique_ptr<Applier> Range::begin_rebuild() {
@@ -327,29 +333,34 @@ void Range::rebuild_finish() {
   rebuilding_ = false;
 }
 
-ApplyResult Range::apply(std::size_t bytes_max) {
-  const raft::Index before = applier_->applied().index;
-  std::vector<raft::Entry> entries;
-  std::size_t bytes = 0;
-  for (const raft::Entry& entry : committed_) {
-    bytes += entry.bytes();
-    if (!entries.empty() && bytes > bytes_max) break;
-    entries.push_back(entry);
-  }
-  ApplyResult result = applier_->apply(entries);
-  committed_.erase(committed_.begin(),
-                   committed_.begin() + static_cast<std::ptrdiff_t>(result.entries));
-  for (ApplyResult::Answer& answer : result.answers) {
-    const auto at = proposed_.find(answer.index);
-    if (at == proposed_.end() || at->second.term != answer.term) continue;
-    this->answer(at->second.id, answer.index, std::move(answer.reply));
-    proposed_.erase(at);
+void Range::answer_proposals(std::vector<ApplyResult::Answer>& answers) {
+  if (proposed_.empty()) return;
+  for (ApplyResult::Answer& one : answers) {
+    const auto at = proposed_.find(one.index);
+    if (at == proposed_.end() || at->second.term != one.term) continue;
+    answer(std::exchange(at->second.id, 0), one.index, std::move(one.reply));
   }
   // Fail the proposals whose log positions were taken by another leader's entries.
-  while (!proposed_.empty() && proposed_.begin()->first <= applier_->applied().index) {
-    reply(proposed_.begin()->second.id, Outcome::kUnknown);
-    proposed_.erase(proposed_.begin());
+  auto open = proposed_.begin();
+  for (; open != proposed_.end() && open->first <= applier_->applied().index; ++open) {
+    if (open->second.id != 0) reply(open->second.id, Outcome::kUnknown);
   }
+  proposed_.erase(proposed_.begin(), open);
+  if (proposed_.empty()) reuse<kFewReusedBytes>(proposed_);
+}
+
+void Range::apply(std::size_t bytes_max, ApplyResult& result) {
+  const raft::Index before = applier_->applied().index;
+  std::size_t count = 0;
+  for (std::size_t bytes = 0; count < committed_.size(); ++count) {
+    bytes += committed_[count].bytes();
+    if (count > 0 && bytes > bytes_max) break;
+  }
+  applier_->apply({committed_.data(), count}, result);
+  committed_.erase(committed_.begin(),
+                   committed_.begin() + static_cast<std::ptrdiff_t>(result.entries));
+  if (committed_.empty()) committed_ = std::vector<raft::Entry>();
+  answer_proposals(result.answers);
   if (result.descriptor_changed) {
     members_changed_ = true;
     was_member_ = was_member_ || descriptor().find(id()) != nullptr;
@@ -357,7 +368,7 @@ ApplyResult Range::apply(std::size_t bytes_max) {
   }
   for (ApplyResult::Effect& effect : result.effects) {
     if (effect.scope == EffectScope::every_replica || raft_.leads()) {
-      pending_.effects.push_back(effect);
+      pending_.effects.push_back(std::move(effect));
     }
   }
   if (result.halted) halted_ = result.halted;
@@ -369,7 +380,7 @@ ApplyResult Range::apply(std::size_t bytes_max) {
   if (!result.visible && lease_.visible() == before) published(applier_->applied().index);
   leadership();
   answer_reads();
-  return result;
+  reuse(result.answers, result.effects);
 }
 
 Result<store::DataBatch> Range::pass_over() {
@@ -420,10 +431,11 @@ bool Range::removed() const {
          !config_of(descriptor()).joint();
 }
 
-store::ReplicaWrite Range::log_write(raft::Write write) {
+store::ReplicaWrite Range::log_write(raft::Write&& write) {
   store::ReplicaWrite out;
   out.who = key_;
   if (write.snapshot) out.restart_at = {write.snapshot->index, write.snapshot->term};
+  out.entries.reserve(write.entries.size());
   for (const raft::Entry& entry : write.entries) {
     learn_stores(entry);
     out.entries.push_back({entry.index, entry.term, static_cast<std::uint8_t>(entry.kind),
@@ -434,14 +446,18 @@ store::ReplicaWrite Range::log_write(raft::Write write) {
   return out;
 }
 
-RangeReady Range::take_ready() {
-  if (halted_) return std::exchange(pending_, {});
-  raft::Ready ready = raft_.take_ready();
+void Range::take_committed(std::vector<raft::Entry>& entries) {
+  if (committed_.empty()) return committed_.swap(entries);
+  std::ranges::move(entries, std::back_inserter(committed_));
+}
+
+RangeReady& Range::ready() {
+  if (halted_) return pending_;
+  raft::Ready& ready = raft_.ready();
   if (serves()) take_serve();
   if (!raft_.leads()) {
-    for (const auto& [index, proposed] : std::exchange(proposed_, {})) {
-      reply(proposed.id, Outcome::kUnknown);
-    }
+    for (const auto& [index, proposed] : proposed_) reply(proposed.id, Outcome::kUnknown);
+    reuse<kFewReusedBytes>(proposed_);
     if (change_) end_change(Reply{Outcome::kUnknown, {}, 0, {}, {}});
   }
   leadership();
@@ -468,7 +484,7 @@ RangeReady Range::take_ready() {
     if (!pending_.log) pending_.log.emplace().who = key_;
     pending_.log->truncate_to = std::exchange(truncate_, std::nullopt);
   }
-  for (raft::Entry& entry : ready.committed) committed_.push_back(std::move(entry));
+  take_committed(ready.committed);
   for (const raft::ReadResult& read : ready.reads) {
     const auto at = reads_.find(read.context);
     if (at == reads_.end()) continue;
@@ -485,12 +501,13 @@ RangeReady Range::take_ready() {
     followers_[request.to].copied_from = applier_->applied().index;
   }
   if (raft_.leads()) pending_.fetch = view_.take_wanted();
-  pending_.snapshots = std::move(ready.snapshots);
+  pending_.snapshots.swap(ready.snapshots);
   for (const raft::Event& event : ready.events) {
     if (event.kind == raft::Event::Kind::kToldRemoved) pending_.ask_membership = true;
   }
-  pending_.events = std::move(ready.events);
-  return std::exchange(pending_, {});
+  pending_.events.swap(ready.events);
+  ready.clear();
+  return pending_;
 }
 
 }  // namespace skald::range

@@ -23,7 +23,9 @@
 #include <utility>
 #include <vector>
 
+#include "config/base/flat_map.h"
 #include "config/base/random.h"
+#include "config/base/reuse.h"
 #include "kv/raft/raft.h"
 #include "kv/range/applier.h"
 #include "kv/range/replica_log.h"
@@ -162,10 +164,10 @@ struct RangeReady {
   /// Tells the caller to ask other stores whether this replica has been removed from the range.
   bool ask_membership = false;
 
-  bool empty() const {
-    return !serve_until_us && messages.empty() && !report && grants.empty() && !install &&
-           !abandon && !log && !fetch && replies.empty() && effects.empty() && snapshots.empty() &&
-           events.empty() && !ask_membership;
+  void clear() {
+    reuse<kFewReusedBytes>(serve_until_us, messages, report, grants, install, abandon, log,
+                           write_number, fetch, replies, effects, snapshots, events,
+                           ask_membership);
   }
 };
 
@@ -177,7 +179,7 @@ class Range {
   Range(const Range&) = delete;
   Range& operator=(const Range&) = delete;
 
-  // Inputs. Call take_ready() after any of them.
+  // Inputs. Call ready() after any of them.
 
   /// `now_us` comes from the monotonic clock.
   void tick(std::uint64_t now_us);
@@ -225,7 +227,8 @@ class Range {
   /// Permanently gives up the serve lease. Call it when the process is shutting down.
   void surrender();
 
-  RangeReady take_ready();
+  /// Completes the output. The caller takes what it holds, and clears it before the next input.
+  RangeReady& ready();
 
   // Calls to the state machine.
 
@@ -244,9 +247,9 @@ class Range {
   void rebuild_finish();
 
   bool has_entries() const { return !committed_.empty() && !rebuilding_ && !installing_; }
-  /// Applies committed entries, roughly `bytes_max` of them. The result's batch must go into the
-  /// data store before anything else of this range.
-  ApplyResult apply(std::size_t bytes_max);
+  /// Applies committed entries, roughly `bytes_max` of them. `result` must be clear. Its batch
+  /// must go into the data store before anything else of this range.
+  void apply(std::size_t bytes_max, ApplyResult& result);
   /// Skips the log entry that this replica could not apply. The caller must flush the returned
   /// batch, so that the skip survives a crash, and then recreate the replica from its stored state.
   Result<store::DataBatch> pass_over();
@@ -271,7 +274,7 @@ class Range {
   std::uint64_t serve_until_us() const;
   const std::optional<Error>& halted() const { return halted_; }
   /// True if this replica is the leader and has applied an entry of its own term. Turns false as
-  /// soon as leadership is lost, even before take_ready() tells the state machine.
+  /// soon as leadership is lost, even before ready() tells the state machine.
   bool leads_up_to_date() const { return leading_ && raft_.leads(); }
   /// True if the members are not changing: the latest configuration in the log has been applied,
   /// and is not a joint one.
@@ -293,8 +296,7 @@ class Range {
  private:
   struct Proposed {
     raft::Term term = 0;
-    std::uint64_t id = 0;
-    bool change = false;  ///< the proposal belongs to the running membership change
+    std::uint64_t id = 0;  ///< 0 if it needs no reply, or has got one
   };
   struct PendingRead {
     std::uint64_t id = 0;
@@ -320,7 +322,9 @@ class Range {
   std::string stamped(decltype(Command::body) body, std::uint32_t level, std::uint64_t wall_us);
   void propose(std::uint64_t id, std::string bytes);
   void learn_stores(const raft::Entry& entry);
-  store::ReplicaWrite log_write(raft::Write write);
+  store::ReplicaWrite log_write(raft::Write&& write);
+  void answer_proposals(std::vector<ApplyResult::Answer>& answers);
+  void take_committed(std::vector<raft::Entry>& entries);
   void leadership();
   void answer_reads();
   void tick_membership();
@@ -367,7 +371,7 @@ class Range {
   raft::Raft raft_;
 
   std::deque<raft::Write> issued_;
-  std::deque<raft::Entry> committed_;
+  std::vector<raft::Entry> committed_;
   /// A snapshot that was passed to Raft, and that Raft has not accepted yet.
   std::optional<StagedSnapshot> staged_;
   std::unique_ptr<Applier> replaced_;
@@ -376,7 +380,7 @@ class Range {
   /// A snapshot that the StoreHost is installing, and that is not durable yet.
   std::optional<StagedSnapshot> installing_;
   std::optional<store::LogBase> truncate_;
-  std::map<raft::Index, Proposed> proposed_;
+  FlatMap<raft::Index, Proposed> proposed_;
   std::map<std::uint64_t, PendingRead> reads_;  ///< keyed by the context passed to Raft::read()
   /// Reads that wait for their index to be applied.
   std::multimap<raft::Index, PendingRead> due_reads_;
@@ -414,7 +418,7 @@ class Range {
   /// Grants serve leases. Exists only on a leader, from its first tick after the election.
   std::optional<LeaseGranter> granter_;
   raft::Term granter_term_ = 0;
-  std::map<ReplicaId, LeaseHolder::Report> asked_;  ///< lease requests to answer at the next tick
+  FlatMap<ReplicaId, LeaseHolder::Report> asked_;  ///< lease requests to answer at the next tick
   /// Replies that wait until all lease holders see their result, by log index.
   std::deque<Held> held_;
   std::uint32_t report_ticks_ = 0;

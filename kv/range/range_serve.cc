@@ -88,7 +88,7 @@ void Range::tick_serve(std::uint64_t now_us) {
     granter_->raise(held.index);
   }
   if (initialised() && !rebuilding_ && !installing_) asked_[id()] = lease_.report(now_us);
-  for (const auto& [replica, report] : std::exchange(asked_, {})) {
+  for (const auto& [replica, report] : asked_) {
     const std::uint64_t duration =
         granter_->on_report(replica, report, raft_.lease_anchor(), now_us);
     if (duration == 0) continue;
@@ -98,6 +98,7 @@ void Range::tick_serve(std::uint64_t now_us) {
       pending_.grants.push_back({*to, replica, report.number, duration});
     }
   }
+  asked_.clear();
 }
 
 void Range::on_report(ReplicaId replica, raft::Term term, const LeaseHolder::Report& report) {

@@ -35,6 +35,7 @@
 #include <utility>
 #include <vector>
 
+#include "config/base/flat_map.h"
 #include "config/base/ids.h"
 #include "kv/raft/types.h"
 #include "kv/timing.h"
@@ -75,7 +76,7 @@ class LeaseHolder {
   std::uint64_t next_number_ = 1;
   bool surrendered_ = false;
   /// The send time of each report, keyed by report number. Covers one lease period.
-  std::map<std::uint64_t, std::uint64_t> sent_;
+  FlatMap<std::uint64_t, std::uint64_t> sent_;
 };
 
 class LeaseGranter {

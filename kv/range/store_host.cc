@@ -7,6 +7,17 @@
 #include "kv/range/guards.h"
 
 namespace skald::range {
+namespace {
+
+/// The number of ranges whose inputs find a buffer ready.
+constexpr std::size_t kSpareInputsMax = 16;
+
+}  // namespace
+
+void StoreHost::touch(RangeId range) {
+  const auto at = std::ranges::lower_bound(touched_, range);
+  if (at == touched_.end() || *at != range) touched_.insert(at, range);
+}
 
 Range& StoreHost::add(RangeStart start) {
   const RangeId id = start.key.range;
@@ -48,15 +59,24 @@ void StoreHost::bootstrap(const Descriptor& descriptor, store::Space space,
 void StoreHost::address(RangeId range, Input input) {
   Slot& slot = slots_.at(range);
   if (slot.dying) return;
-  if (slot.inputs.empty()) addressed_.push_back(range);
+  if (slot.inputs.empty()) {
+    addressed_.push_back(range);
+    if (!spare_inputs_.empty()) {
+      slot.inputs.swap(spare_inputs_.back());
+      spare_inputs_.pop_back();
+    }
+  }
   slot.inputs.push_back(std::move(input));
 }
 
-/// Returns the queued inputs by range, except those of replicas that were destroyed or replaced
-/// meanwhile.
-std::vector<std::pair<RangeId, Inputs>> StoreHost::take_inputs() {
-  std::vector<std::pair<RangeId, Inputs>> all;
-  all.reserve(addressed_.size());
+/// Leaves out the inputs of replicas that were destroyed or replaced meanwhile.
+void StoreHost::take_inputs(InputsByRange& all) {
+  for (auto& [id, inputs] : all) {
+    reuse<kReusedBytes / kSpareInputsMax>(inputs);
+    if (inputs.capacity() > 0 && spare_inputs_.size() < kSpareInputsMax)
+      spare_inputs_.push_back(std::move(inputs));
+  }
+  all.clear();
   for (const RangeId id : addressed_) {
     const auto slot = slots_.find(id);
     if (slot == slots_.end() || slot->second.dying || slot->second.inputs.empty()) continue;
@@ -64,11 +84,12 @@ std::vector<std::pair<RangeId, Inputs>> StoreHost::take_inputs() {
     touch(id);
   }
   addressed_.clear();
-  return all;
 }
 
 void StoreHost::step_ranges() {
-  for (const auto& [id, inputs] : take_inputs()) {
+  InputsByRange all;
+  take_inputs(all);
+  for (const auto& [id, inputs] : all) {
     for (const Input& input : inputs) step(*ranges_.at(id), input);
   }
 }
@@ -103,38 +124,38 @@ void StoreHost::manage(RangeId id, ManageRequest request) {
 }
 
 void StoreHost::logged(std::uint64_t commit) {
-  const auto found = issued_.find(commit);
-  if (found == issued_.end()) return;
-  const std::vector<Issued> done = std::move(found->second);
-  issued_.erase(found);
-  for (const Issued& issued : done) {
-    const auto slot = slots_.find(issued.range);
-    if (slot == slots_.end() || slot->second.instance != issued.instance) continue;
-    Range& range = *ranges_.at(issued.range);
-    if (!issued.destroyed) {
-      if (slot->second.dying) continue;
-      if (issued.write_number != 0) range.written(issued.write_number);
-      touch(issued.range);
-      continue;
-    }
-    if (range.initialised()) {
-      store::DataBatch batch;
-      batch.destroy(range.applier().record());
-      pending_.data.push_back(std::move(batch));
-    }
-    std::erase_if(queries_, [&issued](const auto& item) {
-      return item.second.range == issued.range;  // the range can no longer answer
-    });
-    if (slot->second.successor) {
-      Slot old = std::move(slot->second);
-      add(std::move(*old.successor));
-      for (Input& input : old.inputs) address(issued.range, std::move(input));
-      continue;
-    }
-    ++counters_.destroyed;
-    ranges_.erase(issued.range);
-    slots_.erase(slot);
+  const auto first = std::ranges::lower_bound(issued_, commit, {}, &Issued::commit);
+  auto last = first;
+  for (; last != issued_.end() && last->commit == commit; ++last) logged(*last);
+  issued_.erase(first, last);
+}
+
+void StoreHost::logged(const Issued& issued) {
+  const auto slot = slots_.find(issued.range);
+  if (slot == slots_.end() || slot->second.instance != issued.instance) return;
+  Range& range = *ranges_.at(issued.range);
+  if (!issued.destroyed) {
+    if (slot->second.dying) return;
+    if (issued.write_number != 0) range.written(issued.write_number);
+    return touch(issued.range);
   }
+  if (range.initialised()) {
+    store::DataBatch batch;
+    batch.destroy(range.applier().record());
+    pending_.data.push_back(std::move(batch));
+  }
+  std::erase_if(queries_, [&issued](const auto& item) {
+    return item.second.range == issued.range;  // the range can no longer answer
+  });
+  if (slot->second.successor) {
+    Slot old = std::move(slot->second);
+    add(std::move(*old.successor));
+    for (Input& input : old.inputs) address(issued.range, std::move(input));
+    return;
+  }
+  ++counters_.destroyed;
+  ranges_.erase(issued.range);
+  slots_.erase(slot);
 }
 
 void StoreHost::flushed(RangeId id, const store::Applied& applied, HoldLimits limits) {
@@ -212,21 +233,23 @@ std::vector<RangeId> StoreHost::to_rebuild() const {
   return all;
 }
 
-std::vector<RangeId> StoreHost::to_apply() const {
-  std::vector<RangeId> all;
+std::vector<RangeId> StoreHost::to_apply(std::vector<RangeId> spare) const {
+  std::vector<RangeId> all = std::move(spare);
+  all.clear();
   for (const auto& [id, range] : ranges_) {
     if (range->has_entries() && !slots_.at(id).dying && !range->halted()) all.push_back(id);
   }
   return all;
 }
 
-store::DataBatch StoreHost::apply(RangeId id, std::size_t bytes_max,
-                                  const std::function<store::Space()>& allocate) {
+store::DataBatch& StoreHost::apply(RangeId id, std::size_t bytes_max,
+                                   const std::function<store::Space()>& allocate) {
   Range& range = *ranges_.at(id);
-  ApplyResult result = range.apply(bytes_max);
+  applied_.clear();
+  range.apply(bytes_max, applied_);
   touch(id);
-  if (!result.split) return std::move(result.batch);
-  return split(range, std::move(*result.split), std::move(result.batch), allocate);
+  if (applied_.split) split(range, std::move(*applied_.split), applied_.batch, allocate);
+  return applied_.batch;
 }
 
 /// True if a split should create the child's replica on this store. False if that replica has
@@ -246,8 +269,8 @@ bool StoreHost::wants_child(RangeId child, ReplicaId replica) {
          !slots_.at(child).dying;
 }
 
-store::DataBatch StoreHost::split(Range& parent, SplitOff split, store::DataBatch batch,
-                                  const std::function<store::Space()>& allocate) {
+void StoreHost::split(Range& parent, SplitOff split, store::DataBatch& batch,
+                      const std::function<store::Space()>& allocate) {
   const Descriptor& child = split.child;
   const Replica* own = child.on(store());
   if (own == nullptr || !wants_child(child.id, own->id)) {
@@ -255,7 +278,7 @@ store::DataBatch StoreHost::split(Range& parent, SplitOff split, store::DataBatc
     for (const store::Extent& extent : split.extents) {
       batch.garbage.push_back({extent.space, extent.interval});
     }
-    return batch;
+    return;
   }
   ++counters_.splits;
   RangeStart start;
@@ -295,7 +318,6 @@ store::DataBatch StoreHost::split(Range& parent, SplitOff split, store::DataBatc
   const bool led = parent.leads();
   Range& range = add(std::move(start));
   if (led) range.campaign();
-  return batch;
 }
 
 void StoreHost::post(StoreId to, bool control, Body body) {
@@ -310,8 +332,13 @@ void StoreHost::post(StoreId to, bool control, Body body) {
 void StoreHost::take(RangeId id, HostReady& ready) {
   Range& range = *ranges_.at(id);
   const Slot& slot = slots_.at(id);
-  RangeReady from = range.take_ready();
-  if (slot.dying) return;
+  RangeReady& from = range.ready();
+  if (!slot.dying) take(range, slot.instance, from, ready);
+  from.clear();
+}
+
+void StoreHost::take(Range& range, std::uint64_t instance, RangeReady& from, HostReady& ready) {
+  const RangeId id = range.key().range;
   if (from.serve_until_us) ready.serve.push_back({id, *from.serve_until_us});
   if (from.report) {
     const LeaseHolder::Report& report = from.report->report;
@@ -343,7 +370,7 @@ void StoreHost::take(RangeId id, HostReady& ready) {
   }
   if (from.log) {
     ready.log.replicas.push_back(std::move(*from.log));
-    to_issue_.push_back({id, range.id(), slot.instance, from.write_number, false});
+    issued_.push_back({next_commit_, id, instance, from.write_number, false});
   }
   if (from.fetch) {
     ready.fetches.push_back({range.key(), *from.fetch, range.durable_log().first_index()});
@@ -360,32 +387,28 @@ void StoreHost::take(RangeId id, HostReady& ready) {
   if (range.removed() && !range.leads() && range.replayed()) destroy(range, range.descriptor());
 }
 
-HostReady StoreHost::take_ready() {
-  HostReady ready = std::exchange(pending_, {});
+void StoreHost::take_ready(HostReady& ready) {
+  if (!pending_.empty()) std::swap(ready, pending_);
+  for (store::ReplicaWrite& birth : births_) ready.log.replicas.push_back(std::move(birth));
+  births_.clear();
+  if (!dying_.empty()) finish_removals(ready);
   // A group commit may contain only one write per replica. If this commit already has a write for a
   // replica (such as its creation by a split), defer its other writes to the next commit.
-  std::set<RangeId> later;
-  for (store::ReplicaWrite& birth : births_) {
-    later.insert(birth.who.range);
-    ready.log.replicas.push_back(std::move(birth));
-  }
-  births_.clear();
-  finish_removals(ready);
-  for (const store::ReplicaWrite& write : ready.log.replicas) later.insert(write.who.range);
-  for (const RangeId id : std::exchange(touched_, {})) {
+  std::vector<RangeId> later;
+  for (const store::ReplicaWrite& write : ready.log.replicas) later.push_back(write.who.range);
+  taking_.swap(touched_);
+  for (const RangeId id : taking_) {
     if (!ranges_.contains(id)) continue;
-    if (later.contains(id)) {
+    if (std::ranges::find(later, id) != later.end()) {
       touch(id);
     } else {
       take(id, ready);
     }
   }
-  for (auto& [to, packet] : std::exchange(outbox_, {})) ready.packets.push_back(std::move(packet));
-  if (!ready.log.empty()) {
-    ready.commit = next_commit_++;
-    issued_[ready.commit] = std::exchange(to_issue_, {});
-  }
-  return ready;
+  taking_.clear();
+  for (auto& [to, packet] : outbox_) ready.packets.push_back(std::move(packet));
+  outbox_.clear();
+  if (!ready.log.empty()) ready.commit = next_commit_++;
 }
 
 }  // namespace skald::range

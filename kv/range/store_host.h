@@ -22,6 +22,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -31,6 +32,8 @@
 #include <utility>
 #include <vector>
 
+#include "config/base/flat_map.h"
+#include "config/base/reuse.h"
 #include "kv/range/input.h"
 #include "kv/range/messages.h"
 #include "kv/range/range.h"
@@ -117,7 +120,14 @@ struct HostReady {
            log.empty() && fetches.empty() && replies.empty() && effects.empty() &&
            snapshots.empty() && events.empty() && acks.empty();
   }
+  void clear() {
+    reuse(serve, packets, data, flush, abandon, log.replicas, log.records, commit, fetches, replies,
+          effects, snapshots, events, acks);
+  }
 };
+
+/// The inputs of some replicas, with at most one element for each range.
+using InputsByRange = std::vector<std::pair<RangeId, Inputs>>;
 
 struct HostCounters {
   std::uint64_t created = 0;  ///< uninitialised replicas created
@@ -159,9 +169,10 @@ class StoreHost {
   void request(RangeId range, DataRequest request);
   void read(RangeId range, const ReadRequest& request);
   void manage(RangeId range, ManageRequest request);
-  /// Removes and returns the inputs that the functions above have queued for each replica. The
-  /// caller must pass them to the replicas (step() in input.h) before it calls take_ready().
-  std::vector<std::pair<RangeId, Inputs>> take_inputs();
+  /// Moves the inputs that the functions above have queued for each replica into `all`, and reuses
+  /// the memory of those that it held. The caller must pass them to the replicas (step() in
+  /// input.h) before it calls take_ready().
+  void take_inputs(InputsByRange& all);
   bool has_inputs() const { return !addressed_.empty(); }
   /// Takes the inputs and steps the replicas with them. For callers that do not run each replica in
   /// an actor of its own.
@@ -194,17 +205,18 @@ class StoreHost {
   /// replicas have to do the same. Returns an Error unless the replica here has halted at `index`.
   Status pass_over(RangeId range, raft::Index index);
 
-  HostReady take_ready();
+  /// Requires: `ready` is clear. Its memory is reused.
+  void take_ready(HostReady& ready);
 
   /// to_rebuild() lists the ranges whose machine must be rebuilt, to_apply() those with entries to
-  /// apply.
+  /// apply. The latter reuses the memory of `spare`.
   std::vector<RangeId> to_rebuild() const;
-  std::vector<RangeId> to_apply() const;
+  std::vector<RangeId> to_apply(std::vector<RangeId> spare = {}) const;
   /// Applies about `bytes_max` of the range's committed entries. Write the returned batch to the
-  /// data store at once. A split calls `allocate`, which must return an unused space of the data
-  /// store.
-  store::DataBatch apply(RangeId range, std::size_t bytes_max,
-                         const std::function<store::Space()>& allocate);
+  /// data store at once; it is valid until the next call. A split calls `allocate`, which must
+  /// return an unused space of the data store.
+  store::DataBatch& apply(RangeId range, std::size_t bytes_max,
+                          const std::function<store::Space()>& allocate);
 
   Range* find(RangeId range);
   /// True if the local replica holds a serve lease, and so may be used for topic matching. `now_us`
@@ -225,8 +237,8 @@ class StoreHost {
     Birth birth;
   };
   struct Issued {
+    std::uint64_t commit = 0;
     RangeId range;
-    ReplicaId replica;
     std::uint64_t instance = 0;
     std::uint64_t write_number = 0;
     /// True if the commit deletes the replica's log. The replica's data is deleted once the commit
@@ -249,7 +261,7 @@ class StoreHost {
   Range& add(RangeStart start);
   static raft::MemoryLog log_of(const HostStart::Log& found);
   raft::Index replay_floor(const store::ReplicaKey& key) const;
-  void touch(RangeId range) { touched_.insert(range); }
+  void touch(RangeId range);
   void address(RangeId range, Input input);
   bool can_ask(RangeId range, std::uint64_t request);
   void post(StoreId to, bool control, Body body);
@@ -277,8 +289,10 @@ class StoreHost {
   void finish_removals(HostReady& ready);
 
   void take(RangeId id, HostReady& ready);
-  store::DataBatch split(Range& parent, SplitOff split, store::DataBatch batch,
-                         const std::function<store::Space()>& allocate);
+  void take(Range& range, std::uint64_t instance, RangeReady& from, HostReady& ready);
+  void logged(const Issued& issued);
+  void split(Range& parent, SplitOff split, store::DataBatch& batch,
+             const std::function<store::Space()>& allocate);
   bool wants_child(RangeId child, ReplicaId replica);
 
   const HostOptions options_;
@@ -288,13 +302,15 @@ class StoreHost {
   std::map<RangeId, PendingChild> pending_children_;
   std::map<RangeId, Tombstone> tombstones_;
   std::set<StoreId> peers_;
-  std::vector<RangeId> addressed_;  ///< ranges with pending inputs
-  std::set<RangeId> touched_;
-  std::map<std::pair<StoreId, bool>, Packet> outbox_;
+  std::vector<RangeId> addressed_;    ///< ranges with pending inputs
+  std::vector<Inputs> spare_inputs_;  ///< empty, for their memory
+  std::vector<RangeId> touched_;      ///< sorted; ranges that may have output
+  std::vector<RangeId> taking_;       ///< the former touched_, during take_ready()
+  FlatMap<std::pair<StoreId, bool>, Packet> outbox_;
   HostReady pending_;
-  /// The replicas' writes in each group commit that is not synced yet, keyed by commit number.
-  std::map<std::uint64_t, std::vector<Issued>> issued_;
-  std::vector<Issued> to_issue_;
+  ApplyResult applied_;
+  /// The replicas' writes that are not synced yet, in the order of their group commits.
+  std::deque<Issued> issued_;
   std::vector<store::ReplicaWrite> births_;
   std::vector<RangeId> dying_;  ///< replicas to destroy with the next commit
   std::uint64_t next_commit_ = 1;

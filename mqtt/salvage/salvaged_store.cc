@@ -186,7 +186,8 @@ void SalvagedStore::replay(Range& range, SalvagedLog& log) {
   for (const auto& [index, entry] : log.entries(who)) {
     if (!range.applied) break;
     is_whole &= index == applier.applied().index + 1 && entry.term >= applier.applied().term;
-    range::ApplyResult result = is_whole ? applier.apply({entry}) : range::ApplyResult{};
+    range::ApplyResult result;
+    if (is_whole) applier.apply({&entry, 1}, result);
     for (store::DataWrite& write : result.batch.writes) {
       if (write.space != record.local_space) records_.set(write.key, std::move(write.value));
     }

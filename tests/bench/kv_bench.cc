@@ -97,7 +97,8 @@ class Store {
   void round() {
     if (since(last_tick_) > 0.05) tick();
     host_->step_ranges();
-    range::HostReady ready = host_->take_ready();
+    range::HostReady ready;
+    host_->take_ready(ready);
     for (const store::DataBatch& batch : ready.data) write(batch);
     if (ready.flush) SKALD_ASSERT(data_->flush().ok());
     if (!ready.log.empty()) {

@@ -92,7 +92,7 @@ BOOST_AUTO_TEST_CASE(log_finds_terms_on_both_sides_of_what_is_stable) {
   MemoryLog disk(4, 2);
   disk.append({entry(5, 2), entry(6, 3)});
   Log log(disk);
-  log.append({entry(7, 3), entry(8, 5)});
+  log.append(std::vector{entry(7, 3), entry(8, 5)});
   const std::vector<std::pair<Index, std::optional<Term>>> cases = {
       {3, std::nullopt}, {4, 2}, {5, 2}, {6, 3}, {7, 3}, {8, 5}, {9, std::nullopt}};
   for (const auto& [index, term] : cases) BOOST_TEST((log.term(index) == term), index);
@@ -118,12 +118,12 @@ BOOST_AUTO_TEST_CASE(log_counts_nothing_on_the_strength_of_replaced_entries) {
     (void)log.take_unwritten();
     log.write_issued(log.last_issued() + 1, 0);
   };
-  log.append({entry(1, 1), entry(2, 1), entry(3, 1)});
-  write();                    // write #1 holds entries 1 to 3 of term 1
-  log.append({entry(2, 2)});  // overwrites the entries from index 2 on
-  write();                    // write #2
+  log.append(std::vector{entry(1, 1), entry(2, 1), entry(3, 1)});
+  write();                               // write #1 holds entries 1 to 3 of term 1
+  log.append(std::vector{entry(2, 2)});  // overwrites the entries from index 2 on
+  write();                               // write #2
   // The entries equal those of write #1 again (ABA problem).
-  log.append({entry(2, 1), entry(3, 1)});
+  log.append(std::vector{entry(2, 1), entry(3, 1)});
   write();  // write #3
   disk.append({entry(1, 1), entry(2, 1), entry(3, 1)});
   (void)log.write_done(1);
@@ -140,14 +140,14 @@ BOOST_AUTO_TEST_CASE(log_restored_from_a_snapshot_is_stable_when_that_is_install
   MemoryLog disk;
   disk.append({entry(1, 1), entry(2, 1)});
   Log log(disk);
-  log.append({entry(3, 1)});
+  log.append(std::vector{entry(3, 1)});
   (void)log.take_unwritten();
   log.write_issued(1, 0);
   log.restore({10, 4, Config{ids({1}), {}, {}}});
   BOOST_TEST(log.last_index() == 10u);
   BOOST_TEST((log.term(10) == 4u));
   BOOST_TEST(!log.term(2).has_value());
-  log.append({entry(11, 4)});
+  log.append(std::vector{entry(11, 4)});
   disk.append({entry(3, 1)});
   BOOST_TEST(!log.write_done(1).has_value());
   BOOST_TEST(log.stable() == 0u);

@@ -88,7 +88,8 @@ void Node::drain(std::vector<Packet>& in_transit, std::uint64_t now_us) {
   for (Packet& packet : std::exchange(inbox, {})) in_transit.push_back(std::move(packet));
   while (true) {
     host_->step_ranges();
-    HostReady ready = host_->take_ready();
+    HostReady ready;
+    host_->take_ready(ready);
     std::vector<RangeId> due = host_->to_rebuild();
     if (applies) {
       for (const RangeId range : host_->to_apply()) due.push_back(range);

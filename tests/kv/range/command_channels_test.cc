@@ -100,7 +100,9 @@ struct Stored {
   std::size_t bytes = 0;  ///< total size of the keys and values written so far
 
   void take(CommandChannels& channels) {
-    for (auto& [key, value] : channels.take_changes()) {
+    store::DataBatch batch;
+    channels.take_changes(store::kFirstSpace, batch);
+    for (const auto& [space, key, value, is_new] : batch.writes) {
       bytes += key.size() + (value ? value->size() : 0);
       if (value) {
         pieces[key] = *value;

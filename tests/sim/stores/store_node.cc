@@ -227,7 +227,8 @@ void StoreNode::drain() {
   draining_ = true;
   while (up()) {
     host_->step_ranges();
-    range::HostReady ready = host_->take_ready();
+    range::HostReady ready;
+    host_->take_ready(ready);
     if (ready.empty()) break;
     observer_.on_ready(*this, ready);
     carry_out(std::move(ready));
