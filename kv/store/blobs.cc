@@ -12,7 +12,7 @@ namespace skald::store {
 namespace {
 
 leveldb::Slice slice_of(std::string_view text) { return {text.data(), text.size()}; }
-std::string_view text_of(const leveldb::Slice& slice) { return {slice.data(), slice.size()}; }
+std::string_view view_of(const leveldb::Slice& slice) { return {slice.data(), slice.size()}; }
 
 /// Enters the writes of a batch into an index.
 class Indexer final : public leveldb::WriteBatch::Handler {
@@ -20,9 +20,9 @@ class Indexer final : public leveldb::WriteBatch::Handler {
   explicit Indexer(BlobIndex& index) : index_(index) {}
 
   void Put(const leveldb::Slice& key, const leveldb::Slice& value) override {
-    index_.set(text_of(key), blob_address(text_of(value)));
+    index_.set(view_of(key), blob_address(view_of(value)));
   }
-  void Delete(const leveldb::Slice& key) override { index_.set(text_of(key), std::nullopt); }
+  void Delete(const leveldb::Slice& key) override { index_.set(view_of(key), std::nullopt); }
 
  private:
   BlobIndex& index_;
@@ -104,7 +104,7 @@ void Blobs::load_index() {
   read.fill_cache = false;
   const std::unique_ptr<leveldb::Iterator> at(database_.db().NewIterator(read));
   for (at->SeekToFirst(); at->Valid(); at->Next())
-    index_.set(text_of(at->key()), blob_address(text_of(at->value())));
+    index_.set(view_of(at->key()), blob_address(view_of(at->value())));
   // LevelDB skips a block that it cannot read, and then shows the older values of its keys.
   if (!at->status().ok()) index_ = {};
 }
