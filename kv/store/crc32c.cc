@@ -55,7 +55,7 @@ std::uint32_t behind_stripe(std::uint64_t crc) {
 }
 
 /// Takes whole words from the front of `data`, several times as fast as the tables. The instruction
-/// takes three cycles, but one can begin in each. So three stripes are summed at once, and combined.
+/// takes three cycles, but one can begin in each. So three stripes are summed at once.
 [[gnu::target("sse4.2")]] std::uint32_t by_processor(std::string_view& data, std::uint64_t crc) {
   const char* at = data.data();
   const char* const end = at + data.size();
