@@ -1,6 +1,8 @@
-"""The brokers that a bridge is tried with: how each one is installed, set up and run."""
+"""The brokers that a bridge is tried with: how each one is installed, set up and run.
+`./dev bench peers` makes clusters of two of them."""
 import json
 import os
+import secrets
 import shutil
 import signal
 import subprocess
@@ -17,8 +19,8 @@ def install(*command, **variables):
     subprocess.run(command, check=True, env=os.environ | variables, stdout=subprocess.DEVNULL)
 
 
-def conda(home, package):
-    install("micromamba", "create", "-y", "-q", "-p", home, "-c", "conda-forge", package)
+def conda(home, *packages):
+    install("micromamba", "create", "-y", "-q", "-p", home, "-c", "conda-forge", *packages)
 
 
 class Program:
@@ -64,6 +66,15 @@ class Other(Program):
     more_topics = []  # lines of the bridge
     advice = "nothing"
 
+    @classmethod
+    def installed(cls, folder):
+        """Its home in `folder`. The first call installs it there."""
+        home = os.path.abspath(os.path.join(folder, cls.title.replace(" ", "-")))
+        if not os.path.exists(f"{home}/installed"):
+            cls.install(home)
+            os.mkdir(f"{home}/installed")
+        return home
+
 
 class Mosquitto(Other):
     title = "Mosquitto 2.0.20"
@@ -81,49 +92,69 @@ class Mosquitto(Other):
             "persistence true\nmessage_size_limit 1000\n")]
 
 
-class RabbitMq(Other):
+class Epmd(Program):
+    """Where Erlang's nodes find each other. Without one, Erlang starts one and leaves it running.
+    Its folder is their home, so that they share a cookie."""
+
+    def __init__(self, home, place):
+        super().__init__(place)
+        os.chmod(self.write(".erlang.cookie", secrets.token_hex()), 0o400)
+        self.command = [f"{home}/bin/epmd", "-address", "127.0.0.1", "-port", str(self.port)]
+        self.start()
+
+
+class RabbitNode(Other):
+    """`settings`: more lines of rabbitmq.conf."""
+
     title = "RabbitMQ 4.2.5"
+
+    @staticmethod
+    def install(home):
+        conda(home, "rabbitmq-server=4.2.5", "erlang=27.3.4")
+
+    def __init__(self, home, place, name, epmd, settings):
+        super().__init__(place)
+        self.command = [f"{home}/lib/rabbitmq/sbin/rabbitmq-server"]
+        erlang = ("+sbwt none +sbwtdcpu none +sbwtdio none -start_epmd false "
+                  "-kernel inet_dist_use_interface {127,0,0,1}")
+        self.variables = {
+            "PATH": f"{home}/bin:{os.environ['PATH']}", "HOME": epmd.place,
+            "ERL_EPMD_PORT": str(epmd.port), "RABBITMQ_NODENAME": name,
+            "RABBITMQ_DIST_PORT": str(free_ports(1)[0]),
+            "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS": erlang, "RABBITMQ_CTL_ERL_ARGS": erlang,
+            "RUNNING_UNDER_SYSTEMD": "true",  # the script becomes the broker, with the same pid
+            "RABBITMQ_MNESIA_BASE": f"{place}/data", "RABBITMQ_LOG_BASE": place,
+            "RABBITMQ_ENABLED_PLUGINS_FILE": self.write("plugins", "[rabbitmq_mqtt].\n"),
+            "RABBITMQ_CONFIG_FILE": self.write(
+                "rabbitmq.conf",
+                f"listeners.tcp = none\nmqtt.listeners.tcp.1 = 127.0.0.1:{self.port}\n{settings}")}
+
+
+class RabbitMq(RabbitNode):
     refused = ("out/secret", "x")
     more_topics = ["secret/# in 1"]
     advice = "`mqtt.max_session_expiry_interval_seconds` there: its default is one day"
 
-    @staticmethod
-    def install(home):
-        conda(home, "rabbitmq-server=4.2.5")
-
     def __init__(self, home, place):
-        super().__init__(place)
+        self.epmd = Epmd(home, f"{place}-epmd")
+        super().__init__(home, place, "far@localhost", self.epmd,
+                         f"load_definitions = {place}/definitions.json\n")
         guest, allowed = {"user": "guest", "vhost": "/"}, "^(?!.*secret)"
-        definitions = self.write("definitions.json", json.dumps({
+        self.write("definitions.json", json.dumps({
             "vhosts": [{"name": "/"}],
             "users": [{"name": "guest", "password": "guest", "tags": []}],
             "permissions": [guest | {"configure": ".*", "read": ".*", "write": ".*"}],
             "topic_permissions": [
                 guest | {"exchange": "amq.topic", "read": allowed, "write": allowed}]}))
-        self.names = Program(os.path.join(place, "epmd"))  # else Erlang leaves one running
-        self.names.command = [f"{home}/bin/epmd", "-address", "127.0.0.1", "-port",
-                              str(self.names.port)]
-        self.names.start()
-        self.command = [f"{home}/lib/rabbitmq/sbin/rabbitmq-server"]
-        self.variables = {
-            "PATH": f"{home}/bin:{os.environ['PATH']}", "HOME": place,
-            "ERL_EPMD_PORT": str(self.names.port), "RABBITMQ_NODENAME": "far@localhost",
-            "RABBITMQ_DIST_PORT": str(free_ports(1)[0]),
-            "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS":
-                "+sbwt none +sbwtdcpu none +sbwtdio none -start_epmd false "
-                "-kernel inet_dist_use_interface {127,0,0,1}",
-            "RABBITMQ_MNESIA_BASE": f"{place}/data", "RABBITMQ_LOG_BASE": place,
-            "RABBITMQ_ENABLED_PLUGINS_FILE": self.write("plugins", "[rabbitmq_mqtt].\n"),
-            "RABBITMQ_CONFIG_FILE": self.write(
-                "rabbitmq.conf", f"listeners.tcp = none\nload_definitions = {definitions}\n"
-                f"mqtt.listeners.tcp.1 = 127.0.0.1:{self.port}\n")}
 
     def close(self):
         self.kill()
-        self.names.kill()
+        self.epmd.kill()
 
 
 class Nats(Other):
+    """`settings`, `jetstream`, `mqtt`: more for its file, and for these two blocks of it."""
+
     title = "nats-server 2.15.3"
     protocols = ("newest",)
     refused = ("out/two words", "x")
@@ -133,12 +164,12 @@ class Nats(Other):
     def install(home):
         install("go", "install", "github.com/nats-io/nats-server/v2@v2.15.3", GOBIN=home)
 
-    def __init__(self, home, place):
+    def __init__(self, home, place, name="far", settings="", jetstream="", mqtt=""):
         super().__init__(place)
         self.command = [f"{home}/nats-server", "-c", self.write(
-            "nats.conf", f'server_name: far\nlisten: "127.0.0.1:{free_ports(1)[0]}"\n'
-            f'jetstream {{ store_dir: "{place}/data" }}\n'
-            f'mqtt {{ listen: "127.0.0.1:{self.port}" }}\n')]
+            "nats.conf", f'server_name: {name}\nlisten: "127.0.0.1:{free_ports(1)[0]}"\n'
+            f'jetstream {{ store_dir: "{place}/data"\n{jetstream} }}\n'
+            f'mqtt {{ listen: "127.0.0.1:{self.port}"\n{mqtt} }}\n{settings}')]
 
 
 class Artemis(Other):

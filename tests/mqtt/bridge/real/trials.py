@@ -210,10 +210,7 @@ def main():
     failed = False
     for name in options.only or OTHERS:
         kind = OTHERS[name]
-        home = os.path.abspath(os.path.join(options.brokers, kind.title.replace(" ", "-")))
-        if not os.path.exists(f"{home}/installed"):
-            kind.install(home)
-            os.mkdir(f"{home}/installed")
+        home = kind.installed(options.brokers)
         for protocol in kind.protocols:
             place = tempfile.mkdtemp(prefix="skald-bridges-")
             cells, faults = row(os.path.abspath(options.skald), kind, home, protocol, place)
