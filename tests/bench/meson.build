@@ -11,4 +11,5 @@ test('bench', executable('bench_test', 'parts_test.cc', 'faulty_broker_test.cc',
 # ./dev bench kv
 executable('kv_bench', 'kv_bench.cc', '../kv/range/cluster.cc', '../sim/stores/kv_machine.cc',
   include_directories: root, dependencies: [range], build_by_default: false)
+test('bench-peers', python, env: python_env, args: files('peers_test.py'))
 # The benchmarks in Python are run by hand, for minutes each: __main__.py lists them.
