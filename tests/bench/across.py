@@ -22,18 +22,20 @@ LOSSLESS = {"mqtt.slow_receiver_timeout_ms": 5000}  # a dropped message would se
 VISITORS = 200  # at a time, on all nodes together
 VISITS = 6000  # for each of --seconds
 # `most`: the highest ratio of CPU, by the number of nodes. Without `pairs`, clients come and go.
-Row = collections.namedtuple("Row", "title most arguments pairs rate window filters",
-                             defaults=(0, 0, 100, 0))
+Row = collections.namedtuple("Row", "title most arguments pairs rate window filters members",
+                             defaults=(0, 0, 100, 0, None))
 ROWS = {
     "a": Row("QoS 1 to persistent sessions, 500 a second", {}, STORED, 25, 500),
     "b": Row("QoS 1 to persistent sessions, 2,000 a second", {}, STORED, 100, 2000),
     "c": Row("QoS 1 to persistent sessions, full speed", {3: 0.75}, STORED, 100, window=50),
+    "s": Row("QoS 1 to a shared group of three, full speed", {}, ("--qos", "1"), 100, window=50,
+             members=3),
     "d": Row("QoS 1 to clean sessions, 10,000 a second", {}, ("--qos", "1"), 50, 10_000),
     "e": Row("QoS 0, full speed", {3: 0.8}, ("--qos", "0"), 50),
     "f": Row("a clean client connects, subscribes and leaves", {3: 0.5}, ("--qos", "1"), filters=1),
     "g": Row("the same with a new persistent session, three filters", {3: 0.6}, STORED, filters=3),
 }
-ORDER = "abdefgc"  # The rows of a run share their nodes. Those that leave work behind come last.
+ORDER = "abdefgcs"  # The rows of a run share their nodes. Those that leave work behind come last.
 LATENCIES = ("p50_us", "p99_us")
 LEAST_ACKED = 30_000  # a second, in row c
 METRICS = {"frames": "skald_peer_sent_frames_total", "syncs": "skald_log_sync_seconds_count"}
@@ -67,7 +69,7 @@ def counters(nodes, admin_ports):
     for port in admin_ports:
         with urllib.request.urlopen(f"http://127.0.0.1:{port}/metrics", timeout=10) as got:
             text = got.read().decode()
-        for key, name in METRICS.items():
+        for key, name in {**METRICS, "rpc": "skald_peer_sent_rpc_messages_total"}.items():
             sums[key] += sum(map(float, re.findall(rf"^{name}\b.* (\S+)$", text, re.M)))
     return sums
 
@@ -90,6 +92,7 @@ def until_idle(nodes):
 def measure(nodes, row, seconds, members=None, admin_ports=(), name="pair"):
     """Publisher i at the first node; subscriber i, or a group of so many `members`, at the last."""
     shared = ("--topic", f"{name}/%i", "--prefix", name, "--run-id", 1, *row.arguments)
+    members = members or row.members
     readers = members or row.pairs
     receiver = generate("sub", nodes[-1].port, "--subscribers", readers, *shared,
                         "--duration", seconds + (0.5 if row.rate else 4 if members else 1.5),

@@ -8,6 +8,8 @@ test('bench', executable('bench_test', 'parts_test.cc', 'faulty_broker_test.cc',
   bench_cli,
   include_directories: root, dependencies: [bench, test_broker, boost_test]), timeout: 120,
   suite: 'threads')
+# ./dev bench shapes
+shared_module('allocations', 'allocations.cc', name_prefix: '')
 # ./dev bench kv
 executable('kv_bench', 'kv_bench.cc', '../kv/range/cluster.cc', '../sim/stores/kv_machine.cc',
   include_directories: root, dependencies: [range], build_by_default: false)

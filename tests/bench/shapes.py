@@ -1,8 +1,9 @@
 """`./dev bench shapes`: what fleets really do. Devices sit on all nodes, and publish 200 bytes of
 JSON rarely, at random moments. For each message it prints the CPU and the bytes written to disk of
-all nodes together, and the time to delivery. The shapes `qos1`, `qos2`, `worker` and `request` are
-clients that await each answer; `--beside` runs them beside the telemetry. With --against, an older
-build takes turns with this one."""
+all nodes together, and the time to delivery. It also counts the sleeps of threads, the calls of
+operator new, the frames, the messages of RPC that carry them, and the syncs. The shapes `qos1`,
+`qos2`, `worker` and `request` are clients that await each answer; `--beside` runs them beside the
+telemetry. With --against, an older build takes turns with this one, and `ratio` compares them."""
 import collections
 import contextlib
 import itertools
@@ -10,6 +11,7 @@ import json
 import os
 import random
 import select
+import struct
 import time
 
 from tests.bench.across import counters, each, median, show_threads, until_idle
@@ -22,8 +24,13 @@ from tools.testbed.packets import (PUBACK, PUBCOMP, PUBLISH, PUBREC, PUBREL, REC
 
 DEVICES = 3000
 WARM_UP_S = 1
+COUNTING_S = 1
 KEPT = prop(SESSION_EXPIRY, 600)
-LINE = "  {:<14} {:>9} {:>8} {:>8} {:>8} {:>6} {:>8} {:>6} {:>7} {:>7} {:>7}  {}"
+# The title of each column, and its decimal places.
+COLUMNS = {"a second": 0, "p50 ms": 2, "p99 ms": 2, "CPU us": 0, "disk B": 0, "sleeps": 2,
+           "allocs": 1, "frames": 2, "RPC": 2, "syncs": 2}
+LINE = "  {:<14}" + " {:>8}" * len(COLUMNS) + "  {}"
+TALLY = struct.Struct("QQ")  # allocations.cc
 
 
 class Traffic:
@@ -200,6 +207,18 @@ def sync_file(cluster):
     return os.path.join(cluster.folder.name, "sync")
 
 
+def tally_file(cluster):
+    return os.path.join(cluster.folder.name, "allocations")
+
+
+def count_allocations(cluster, work):
+    """Returns the calls of operator new in all nodes, for each of the operations of `work`."""
+    with open(tally_file(cluster), "r+b", buffering=0) as file:
+        os.pwrite(file.fileno(), TALLY.pack(1, 0), 0)
+        done = work()
+        return TALLY.unpack(file.read())[1] / max(1, done)
+
+
 def measure(cluster, name, options):
     traffic, nodes = Traffic(cluster.nodes), cluster.nodes
     ports = [config.admin_port for config in cluster.configs]
@@ -224,10 +243,16 @@ def measure(cluster, name, options):
     if name in LONERS:
         done, delays = len(turns), sorted(b - a for a, b in itertools.pairwise(turns))
         speed = done / seconds
+
+    def go_on():
+        sent, turned = traffic.sent, len(traffic.turns)
+        traffic.run(COUNTING_S, rate, arrive)
+        return len(traffic.turns) - turned if name in LONERS else traffic.sent - sent
+    allocations = count_allocations(cluster, go_on)
     deadline = time.monotonic() + 5
     while traffic.received < traffic.sent and time.monotonic() < deadline:
         traffic.run(0.05)
-    return {**used, "done": done, "written": written, "rate": speed,
+    return {**used, "done": done, "written": written, "rate": speed, "allocations": allocations,
             "p50": delays[len(delays) // 2], "p99": delays[len(delays) * 99 // 100],
             "lost": traffic.sent - traffic.received}
 
@@ -235,10 +260,13 @@ def measure(cluster, name, options):
 @contextlib.contextmanager
 def started(count, program, settings, options):
     with Cluster(count, loops=options.loops, start=False, admin=True) as cluster:
-        environment = dict(os.environ)
-        if options.sync_ms:
-            environment.update(SLOW_DISK_FILE=sync_file(cluster), LD_PRELOAD=os.path.join(
-                os.path.dirname(Node.program), "tests", "wire", "slow_disk.so"))
+        libraries = ["bench/allocations.so"] + ["wire/slow_disk.so"] * bool(options.sync_ms)
+        environment = {**os.environ, "SLOW_DISK_FILE": sync_file(cluster),
+                       "ALLOCATIONS_FILE": tally_file(cluster), "LD_PRELOAD": " ".join(
+                           os.path.join(os.path.dirname(Node.program), "tests", library)
+                           for library in libraries)}
+        with open(tally_file(cluster), "wb") as file:
+            file.write(TALLY.pack(0, 0))
         if count == 1:
             cluster.configure(0, None)
         cluster.start_all(program=program, env=settings, environment=environment)
@@ -247,16 +275,22 @@ def started(count, program, settings, options):
         yield cluster
 
 
+def figures(runs):
+    """The medians, in the order of COLUMNS. A build that does not count something has 0."""
+    return [median(runs, "rate"), 1000 * median(runs, "p50"), 1000 * median(runs, "p99"),
+            1e6 * each(runs, "cpu_s"), each(runs, "written"), each(runs, "wakes"),
+            median(runs, "allocations"), each(runs, "frames"), each(runs, "rpc"),
+            each(runs, "syncs")]
+
+
 def show(label, runs, old):
-    def ratio(key):
-        return f"{each(runs, key) / each(old, key):.2f}" if old and each(old, key) else ""
     lost = max(got["lost"] for got in runs)
-    print(LINE.format(label, f"{median(runs, 'rate'):,.0f}",
-                      *(f"{median(runs, key) * 1000:.1f}" for key in ("p50", "p99")),
-                      f"{each(runs, 'cpu_s') * 1e6:,.0f}", ratio("cpu_s"),
-                      f"{each(runs, 'written'):,.0f}", ratio("written"),
-                      *(f"{each(runs, key):.2f}" for key in ("wakes", "frames", "syncs")),
+    print(LINE.format(label, *(f"{value:,.{digits}f}" if value else "-"
+                               for value, digits in zip(figures(runs), COLUMNS.values())),
                       f"{lost:,} LOST" if lost else ""), flush=True)
+    if old:
+        print(LINE.format("  ratio", *(f"{new / before:.2f}" if before else "-" for new, before
+                                       in zip(figures(runs), figures(old))), ""), flush=True)
 
 
 OPTIONS = [
@@ -282,8 +316,7 @@ def main(options):
     builds = [("old", options.against, {})] if options.against else []
     builds += [("new" if ms is None else f"{ms} ms", options.skald,
                 {"store.commit_interval_ms": ms}) for ms in options.interval_ms]
-    print(LINE.format("", "a second", "p50 ms", "p99 ms", "CPU us", "ratio", "disk B", "ratio",
-                      "wakes", "frames", "syncs", ""))
+    print(LINE.format("", *COLUMNS, ""))
     lost = 0
     for name in options.shapes:
         print(f"{name}: {(FLEETS | LONERS)[name].__doc__}")
