@@ -1,6 +1,6 @@
 #include "kv/store/data_store.h"
 
-#include <absl/container/inlined_vector.h>
+#include <absl/container/fixed_array.h>
 
 #include <algorithm>
 #include <utility>
@@ -13,18 +13,23 @@
 namespace skald::store {
 namespace {
 
+/// Writes physical_key() to `at`, and returns it.
+std::string_view put_physical_key(char* at, Space space, std::string_view key) {
+  for (std::size_t i = 0; i < sizeof space; ++i)
+    at[i] = static_cast<char>(space >> 8 * (sizeof space - 1 - i));
+  return {at, sizeof space + key.copy(at + sizeof space, key.size())};
+}
+
 /// Like physical_key(), but usual keys need no allocation.
 class PhysicalKey {
  public:
-  PhysicalKey(Space space, std::string_view key) {
-    const std::string prefix = physical_key(space, {});
-    bytes_.assign(prefix.begin(), prefix.end());
-    bytes_.insert(bytes_.end(), key.begin(), key.end());
+  PhysicalKey(Space space, std::string_view key) : bytes_(sizeof space + key.size()) {
+    put_physical_key(bytes_.data(), space, key);
   }
   std::string_view view() const { return {bytes_.data(), bytes_.size()}; }
 
  private:
-  absl::InlinedVector<char, 256> bytes_;
+  absl::FixedArray<char> bytes_;
 };
 
 }  // namespace
@@ -98,16 +103,14 @@ Status DataStore::commit() {
 Status DataStore::write(const DataBatch& batch) {
   const std::lock_guard order(order_);
   if (Status s = engine_->status(); !s) return s;
+  std::size_t key_bytes = 0;
+  for (const DataWrite& write : batch.writes) key_bytes += sizeof(Space) + write.key.size();
+  keys_.resize(key_bytes);
+  char* at = keys_.data();
   for (const DataWrite& write : batch.writes) {
     SKALD_ASSERT(write.space >= kFirstSpace);
-    put_be32(keys_, write.space);
-    keys_.append(write.key);
-  }
-  std::string_view rest = keys_;
-  for (const DataWrite& write : batch.writes) {
-    const std::size_t size = sizeof(Space) + write.key.size();
-    writes_.push_back({rest.substr(0, size), write.value, write.is_new});
-    rest.remove_prefix(size);
+    writes_.push_back({put_physical_key(at, write.space, write.key), write.value, write.is_new});
+    at += writes_.back().key.size();
   }
   {
     const std::lock_guard lock(mutex_);

@@ -109,7 +109,7 @@ class DiskEngine final : public Engine {
     if (Status s = status(); !s) return s;
     {
       const std::lock_guard lock(mutex_);
-      for (const WriteView& write : writes) cache_.add(write);
+      cache_.add_all(writes);
       if (cache_.bytes() < cache_bytes_max_) return {};
     }
     return begin_write_back();

@@ -69,6 +69,15 @@ void WriteCache::add(const WriteView& write) {
   }
 }
 
+/// The table is larger than the processor's nearer caches, so its slots are fetched ahead.
+void WriteCache::add_all(const std::vector<WriteView>& writes) {
+  constexpr std::size_t kAhead = 8;
+  for (std::size_t i = 0; i < writes.size() + kAhead; ++i) {
+    if (i < writes.size()) entries_.prefetch(Key(writes[i].key));
+    if (i >= kAhead) add(writes[i - kAhead]);
+  }
+}
+
 std::optional<WriteView> WriteCache::find(std::string_view key) const {
   const auto found = entries_.find(Key(key));
   if (found == entries_.end()) return std::nullopt;

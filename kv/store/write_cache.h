@@ -24,6 +24,7 @@ namespace skald::store {
 class WriteCache {
  public:
   void add(const WriteView& write);
+  void add_all(const std::vector<WriteView>& writes);
   /// The last write of `key`. Views are valid until the cache changes.
   std::optional<WriteView> find(std::string_view key) const;
   /// All writes in key order, in which the memtable takes them fastest.
