@@ -19,6 +19,8 @@ class MemoryLog final : public LogView {
   Index last_index() const override { return base_index_ + entries_.size(); }
   std::optional<Term> term(Index index) const override;
   Fetch entries(Index low, Index high, std::size_t bytes_max) const override;
+  /// Requires: first_index() <= index <= last_index().
+  const Entry& at(Index index) const { return entries_.at(index - first_index()); }
 
   /// Appends the entries, replacing any existing entries at or after the first new index.
   /// Requires: the first new index is in [first_index(), last_index() + 1].

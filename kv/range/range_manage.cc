@@ -14,7 +14,7 @@ namespace {
 raft::Index first_within(const raft::MemoryLog& log, raft::Index low, raft::Index last,
                          std::size_t bytes) {
   for (; last >= std::max(low, log.first_index()); --last) {
-    const std::size_t size = log.entries(last, last + 1, ~0ULL).entries.front().bytes();
+    const std::size_t size = log.at(last).bytes();
     if (size > bytes) break;
     bytes -= size;
   }

@@ -43,8 +43,8 @@ raft::Fetch ReplicaLog::entries(raft::Index low, raft::Index high, std::size_t b
 
 void ReplicaLog::move_to_disk(raft::Index index) {
   if (index < memory_.first_index()) return;
-  const raft::Fetch leaving = memory_.entries(memory_.first_index(), index + 1, ~0ULL);
-  for (const raft::Entry& entry : leaving.entries) {
+  for (raft::Index leaving = memory_.first_index(); leaving <= index; ++leaving) {
+    const raft::Entry& entry = memory_.at(leaving);
     if (held_.empty() || held_.back().term != entry.term || held_.back().bytes >= kRunBytes) {
       held_.push_back({.term = entry.term});
     }
