@@ -23,6 +23,7 @@ inline void put_u8(std::string& out, std::uint8_t v) { out.push_back(static_cast
 template <std::unsigned_integral T>
 void put_be(std::string& out, T v) {
   char bytes[sizeof v];
+#pragma GCC unroll 8  // the compiler then makes it one instruction
   for (std::size_t i = 0; i < sizeof v; ++i) {
     bytes[i] = static_cast<char>((v >> (sizeof v - 1 - i) * 8) & 0xff);
   }
@@ -45,7 +46,7 @@ inline void put_varint(std::string& out, std::uint64_t v) {
 /// A varint length, then the bytes. Does not preserve sort order.
 inline void put_bytes(std::string& out, std::string_view v) {
   put_varint(out, v.size());
-  out.append(v);
+  if (!v.empty()) out.append(v);
 }
 
 /// Appends a string to a key, preserving sort order. For example, "a" sorts before "ab", whatever
@@ -83,7 +84,7 @@ class Reader {
     rest_ = {};
   }
 
-  std::uint8_t u8() { return be<std::uint8_t>(); }
+  [[gnu::always_inline]] std::uint8_t u8() { return be<std::uint8_t>(); }
   std::uint16_t be16() { return be<std::uint16_t>(); }
   std::uint32_t be32() { return be<std::uint32_t>(); }
   std::uint64_t be64() { return be<std::uint64_t>(); }
@@ -91,6 +92,10 @@ class Reader {
   /// Rejects encodings longer than necessary or beyond 64 bits: each value has one encoding.
   std::uint64_t varint() {
     const auto* bytes = reinterpret_cast<const unsigned char*>(rest_.data());
+    if (!rest_.empty() && bytes[0] < 0x80) {
+      rest_.remove_prefix(1);
+      return bytes[0];
+    }
     const std::size_t most = rest_.size() < 10 ? rest_.size() : 10;
     std::uint64_t v = 0;
     for (std::size_t i = 0; i < most; ++i) {
@@ -144,9 +149,15 @@ class Reader {
   /// Reads a number that `put_be` wrote.
   template <std::unsigned_integral T>
   [[gnu::always_inline]] T be() {
-    const std::string_view from = raw(sizeof(T));
+    if (rest_.size() < sizeof(T)) {
+      fail();
+      return 0;
+    }
+    const char* const from = rest_.data();
     std::uint64_t v = 0;
-    for (const char c : from) v = (v << 8) | static_cast<unsigned char>(c);
+#pragma GCC unroll 8
+    for (std::size_t i = 0; i < sizeof(T); ++i) v = (v << 8) | static_cast<unsigned char>(from[i]);
+    rest_.remove_prefix(sizeof(T));
     return static_cast<T>(v);
   }
 

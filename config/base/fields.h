@@ -104,8 +104,9 @@ class Fields {
   }
 
   /// A vector of at most `most` elements, whose fields `each` lists.
-  template <class T>
-  void list(std::vector<T>& all, auto each, std::size_t most = SIZE_MAX) {
+  template <class Vector>
+  void list(Vector& all, auto each, std::size_t most = SIZE_MAX) {
+    using T = typename Vector::value_type;
     std::uint64_t count = varint(all.size());
     if constexpr (reads()) {
       if (count == 0) return;
@@ -212,7 +213,7 @@ class Fields {
       take(value, limit<T>() < 0x80 ? byte(static_cast<std::uint8_t>(value))
                                     : varint(static_cast<std::uint64_t>(value)));
     } else if constexpr (std::is_same_v<T, std::string> || std::is_same_v<T, std::string_view>) {
-      if constexpr (reads()) value = stream_.bytes();
+      if constexpr (reads()) assign(value, stream_.bytes());
       if constexpr (!reads()) put_bytes(stream_, value);
     } else if constexpr (requires { value.fields(*this); }) {
       value.fields(*this);
@@ -240,6 +241,12 @@ class Fields {
     one_of<Kinds...>(variant, 0);
   }
 
+  static void assign(std::string_view& text, std::string_view bytes) { text = bytes; }
+  /// Many strings are empty, and clearing takes no call.
+  static void assign(std::string& text, std::string_view bytes) {
+    text.clear();
+    if (!bytes.empty()) text.append(bytes);
+  }
   bool put_if(auto* value, std::uint8_t tag) {
     if (value == nullptr) return false;
     byte(tag);
