@@ -193,8 +193,8 @@ void Client::submit_again(Returned one) {
     SKALD_ASSERT(name_of(one.operation) != nullptr);
     return submit(*name_of(one.operation), std::move(one.operation), token);
   }
-  std::vector<Insert::Target> targets = std::exchange(insert->targets, {});
-  route(one.publication, *insert, std::move(targets), one.token);
+  auto targets = std::exchange(insert->targets, {});
+  route(one.publication, *insert, targets, one.token);
   // route() has added the resubmitted operations to the insert's count of pending parts. Subtract
   // the operation that they replace.
   if (token != 0) --spread_[token].parts;
@@ -226,23 +226,17 @@ void Client::submit(const Name& name, Operation&& operation, std::uint64_t token
   batch.tokens.push_back(token);
 }
 
-/// Inserts waiting QoS 0 messages of this publisher first, so that `publication` does not overtake
-/// them.
-void Client::keep_order(const mqtt::PublicationRef& publication, const InsertThrottle::Quota& queue,
-                        const std::vector<Insert::Target>& targets) {
-  for (const Insert::Target& target : targets) {
-    const auto link = QosOrder::link_of(target.name, publication->info().publisher);
-    for (Unlogged& before : order_.begin(link)) {
-      std::vector<Insert::Target> one;
-      one.push_back(std::move(before.target));
-      insert(before.publication, {.queue = queue}, std::move(one), 0);
-    }
+/// Inserts the link's waiting QoS 0 messages, so that its next insert does not overtake them.
+void Client::keep_order(QosOrder::Link link, const InsertThrottle::Quota& queue) {
+  for (Unlogged& before : order_.begin(link)) {
+    std::vector<Insert::Target> one;
+    one.push_back(std::move(before.target));
+    insert(before.publication, {.queue = queue}, std::move(one), 0);
   }
 }
 
 void Client::insert(const mqtt::PublicationRef& publication, Options options,
                     std::vector<Insert::Target> targets, std::uint64_t token) {
-  keep_order(publication, options.queue, targets);
   Insert head;
   head.once = options.once;
   head.done_below = options.done_below;
@@ -252,8 +246,9 @@ void Client::insert(const mqtt::PublicationRef& publication, Options options,
   head.shares = options.shares || publication->size_bytes() >= kSharedFromBytes;
   std::vector<Insert::Target> without_room;
   std::erase_if(targets, [&](Insert::Target& target) {
-    if (!is_throttled(head)) return false;
     const InsertThrottle::Key throttle_key = InsertThrottle::key_of(target.name);
+    keep_order(QosOrder::link_of(throttle_key, publication->info().publisher), options.queue);
+    if (!is_throttled(head)) return false;
     if (throttle_.enter(throttle_key, options.queue, publication->size_bytes())) return false;
     InsertThrottle::Item item{publication, head, token};
     item.insert.targets.push_back(target);
@@ -264,30 +259,30 @@ void Client::insert(const mqtt::PublicationRef& publication, Options options,
     }
     return true;
   });
-  if (!targets.empty()) route(publication, head, std::move(targets), token);
+  if (!targets.empty()) route(publication, head, targets, token);
   // The throttle has no room to buffer the message for these targets. Send it with has_room =
   // false, which makes their inboxes count it and report it as dropped.
   head.has_room = false;
-  if (!without_room.empty()) route(publication, head, std::move(without_room), token);
+  if (!without_room.empty()) route(publication, head, without_room, token);
 }
 
-/// Splits the insert into one part per range. Usually all targets are in the same range.
-/// Requires: there is a target.
+/// Splits the insert into one part per range, and moves the targets there. Usually all are in the
+/// same range. Requires: there is a target.
 void Client::route(const mqtt::PublicationRef& publication, const Insert& options,
-                   std::vector<Insert::Target> targets, std::uint64_t token) {
+                   std::span<Insert::Target> targets, std::uint64_t token) {
   const RangeId first = range_of(Prefix(targets.front().name));
   const auto is_in_first = [&](const Insert::Target& one) {
     return range_of(Prefix(one.name)) == first;
   };
   std::size_t count = 0;
   if (std::all_of(targets.begin() + 1, targets.end(), is_in_first)) {
-    count = insert_part(first, publication, options, std::move(targets), token);
+    count = insert_part(first, publication, options, targets, token);
   } else {
     std::map<RangeId, std::vector<Insert::Target>> parts;
     for (Insert::Target& target : targets)
       parts[range_of(Prefix(target.name))].push_back(std::move(target));
     for (auto& [range, part] : parts)
-      count += insert_part(range, publication, options, std::move(part), token);
+      count += insert_part(range, publication, options, part, token);
   }
   if (token != 0) spread_[token].parts += count;
 }
@@ -298,8 +293,8 @@ void Client::send_held() {
   for (const Probe& probe : throttle_.take_probes()) submit(probe.name, probe, 0);
   for (auto& [throttle_key, item] : throttle_.take_ready()) {
     const Prefix key(item.insert.targets.front().name);
-    std::vector<Insert::Target> targets = std::exchange(item.insert.targets, {});
-    insert_part(range_of(key), item.publication, item.insert, std::move(targets), item.token);
+    auto targets = std::exchange(item.insert.targets, {});
+    insert_part(range_of(key), item.publication, item.insert, targets, item.token);
   }
 }
 
@@ -330,7 +325,7 @@ std::size_t Client::fit_in_operation(std::size_t message, bool shares,
 /// Splits the targets over several operations, so that no command grows with the number of
 /// receivers. Returns the number of operations.
 std::size_t Client::insert_part(RangeId range, const mqtt::PublicationRef& publication,
-                                const Insert& options, std::vector<Insert::Target> targets,
+                                const Insert& options, std::span<Insert::Target> targets,
                                 std::uint64_t token) {
   std::size_t operations = 0;
   for (std::span<Insert::Target> rest(targets); !rest.empty(); ++operations) {
@@ -342,12 +337,8 @@ std::size_t Client::insert_part(RangeId range, const mqtt::PublicationRef& publi
     insert.publication = static_cast<std::uint32_t>(batch.command.publications.size());
     batch.command.publications.push_back(publication);
     batch.tokens.push_back(token);
-    if (count == targets.size()) {  // the usual case
-      insert.targets = std::move(targets);
-      return 1;
-    }
-    insert.targets.assign(std::make_move_iterator(rest.begin()),
-                          std::make_move_iterator(rest.begin() + count));
+    insert.targets.reserve(count);
+    for (Insert::Target& target : rest.first(count)) insert.targets.push_back(std::move(target));
     rest = rest.subspan(count);
   }
   return operations;
@@ -461,11 +452,12 @@ void Client::tell_throttle(const Insert& insert, const mqtt::Publication& public
     }
     const Insert::Target& target = insert.targets[i];
     if (result.result == Result::wrong_range) continue;
-    order_.end(QosOrder::link_of(target.name, publication.info().publisher));
+    const InsertThrottle::Key key = InsertThrottle::key_of(target.name);
+    order_.end(QosOrder::link_of(key, publication.info().publisher));
     if (!is_throttled(insert)) continue;
     const bool full = result.result == Result::full && result.session_present;
     const bool pressed = result.result == Result::pressed || full;
-    throttle_.answered(InsertThrottle::key_of(target.name),
+    throttle_.answered(key,
                        pressed ? InsertThrottle::Answer::pressed : InsertThrottle::Answer::room,
                        publication.size_bytes());
   }
@@ -476,7 +468,7 @@ void Client::finish_insert(Sent& sent, std::uint32_t operation,
   Batch& batch = sent.batch;
   Insert& insert = std::get<Insert>(batch.command.operations[operation]);
   const std::uint64_t token = batch.tokens[operation];
-  std::vector<Insert::Target> elsewhere;
+  decltype(insert.targets) elsewhere;
   std::vector<Completion::Failure> failures;
   const bool ended = !results.empty() && results.front().result == Result::fenced;
   tell_throttle(insert, *batch.command.publications[insert.publication],

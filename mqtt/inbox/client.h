@@ -104,7 +104,8 @@ class Client {
   /// Sends a QoS 0 message to a connected session. Returns false if it is dropped, because too many
   /// bytes wait behind earlier inserts.
   bool pass(const mqtt::PublicationRef& publication, Insert::Target target) {
-    const QosOrder::Link link = QosOrder::link_of(target.name, publication->info().publisher);
+    const QosOrder::Link link =
+        QosOrder::link_of(InsertThrottle::key_of(target.name), publication->info().publisher);
     return order_.pass(link, {publication, std::move(target)});
   }
   void on_reply(std::uint64_t request, const range::Reply& reply) {
@@ -181,16 +182,15 @@ class Client {
   void submit_again(Returned one);
   void send_held();
   void route(const mqtt::PublicationRef& publication, const Insert& options,
-             std::vector<Insert::Target> targets, std::uint64_t token);
-  void keep_order(const mqtt::PublicationRef& publication, const InsertThrottle::Quota& queue,
-                  const std::vector<Insert::Target>& targets);
+             std::span<Insert::Target> targets, std::uint64_t token);
+  void keep_order(QosOrder::Link link, const InsertThrottle::Quota& queue);
   void tell_throttle(const Insert& insert, const mqtt::Publication& publication,
                      std::span<const OperationResult> results);
   Batch& batch_for(RangeId range, const Weight& weight);
   static std::size_t fit_in_operation(std::size_t message, bool shares,
                                       std::span<const Insert::Target> targets, Weight& weight);
   std::size_t insert_part(RangeId range, const mqtt::PublicationRef& publication,
-                          const Insert& options, std::vector<Insert::Target> targets,
+                          const Insert& options, std::span<Insert::Target> targets,
                           std::uint64_t token);
   void pump(RangeId range, Pipeline& pipeline);
   void on_result(const route::Router::Result& result);

@@ -16,7 +16,12 @@ void append_command(std::string& out, const Command& command, std::uint32_t leve
   kCommand.append(out, level, command);
 }
 skald::Result<Command> decode_command(std::string_view bytes) {
-  return kCommand.decode<Command>(bytes);
+  Command command;
+  if (const Status read = read_command(bytes, command); !read) return read.error();
+  return command;
+}
+Status read_command(std::string_view bytes, Command& command) {
+  return kCommand.read(bytes, command);
 }
 
 std::string encode_reply(const Reply& reply, std::uint32_t level) {

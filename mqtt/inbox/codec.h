@@ -19,6 +19,8 @@ std::string encode_command(const Command& command, std::uint32_t level);
 /// The same into `out`, in which the caller may have reserved room.
 void append_command(std::string& out, const Command& command, std::uint32_t level);
 skald::Result<Command> decode_command(std::string_view bytes);
+/// The same into an empty `command`, whose memory is reused.
+Status read_command(std::string_view bytes, Command& command);
 
 std::string encode_reply(const Reply& reply, std::uint32_t level);
 skald::Result<Reply> decode_reply(std::string_view bytes);

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "config/base/coding.h"
+#include "config/base/reuse.h"
 #include "mqtt/inbox/client.h"
 #include "mqtt/inbox/codec.h"
 
@@ -35,18 +36,24 @@ static bool withhold(const Command& command, Reply& reply, std::uint32_t level) 
 
 skald::Result<range::MachineResult> Machine::apply(const range::ApplyContext& context,
                                                    std::string_view command) {
-  const skald::Result<Command> decoded = decode_command(command);
-  if (!decoded.ok()) return decoded.error();
-  if (const Name* name = wanted_sample_ ? some_name_of(*decoded, *wanted_sample_) : nullptr) {
+  const Status read = read_command(command, command_);
+  using Ran = skald::Result<range::MachineResult>;
+  Ran result = read ? Ran(run(context, command_)) : Ran(read.error());
+  reuse<kFewReusedBytes>(command_.publications, command_.operations);
+  return result;
+}
+
+range::MachineResult Machine::run(const range::ApplyContext& context, const Command& command) {
+  if (const Name* name = wanted_sample_ ? some_name_of(command, *wanted_sample_) : nullptr) {
     sample_ = inbox_prefix(*name);
     wanted_sample_.reset();
   }
-  StateMachine::Applied applied = machine_.apply(context, *decoded);
+  StateMachine::Applied applied = machine_.apply(context, command);
   range::Effects effects;
   if (leads_) effects = hold(std::move(applied.effects));
   range::MachineResult result{std::move(applied.writes), encode_reply(applied.reply, context.level),
                               std::move(effects)};
-  if (withhold(*decoded, applied.reply, context.level))
+  if (withhold(command, applied.reply, context.level))
     result.stored_reply = encode_reply(applied.reply, context.level);
   return result;
 }

@@ -61,9 +61,11 @@ class Machine final : public range::Machine {
     std::uint64_t ticket = 0;
     StateMachine::Effects effects;
   };
+  range::MachineResult run(const range::ApplyContext& context, const Command& command);
   range::Effects hold(StateMachine::Effects effects);
 
   StateMachine machine_;
+  Command command_;  // empty between commands; it keeps a little memory for the next one
   bool leads_ = false;
   std::uint64_t last_ticket_ = 0;
   std::deque<Waiting> waiting_;

@@ -11,8 +11,8 @@ namespace skald::inbox {
 /// Overhead of a waiting message beyond its publication.
 constexpr std::size_t kUnloggedBytes = 200;
 
-QosOrder::Link QosOrder::link_of(const Name& inbox, const mqtt::Publisher& publisher) {
-  return absl::HashOf(inbox.tenant, inbox.client_id, publisher.epoch.node.value, publisher.session);
+QosOrder::Link QosOrder::link_of(std::uint64_t inbox, const mqtt::Publisher& publisher) {
+  return absl::HashOf(inbox, publisher.epoch.node.value, publisher.session);
 }
 
 std::vector<Unlogged> QosOrder::take_behind(OnWay& on_way) {

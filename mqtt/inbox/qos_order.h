@@ -28,7 +28,8 @@ class QosOrder {
   /// Waiting messages count in `memory`, which must outlive this object.
   explicit QosOrder(tenant::Budget& memory) : memory_(memory) {}
 
-  static Link link_of(const Name& inbox, const mqtt::Publisher& publisher);
+  /// `inbox` is a hash of its name.
+  static Link link_of(std::uint64_t inbox, const mqtt::Publisher& publisher);
 
   /// Call when an insert begins. Returns the waiting messages, which must be inserted before it.
   std::vector<Unlogged> begin(Link link);

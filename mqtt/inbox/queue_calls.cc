@@ -30,7 +30,10 @@ void StateMachine::run(Work& work, const QueueCall& call) {
                                      ? streams_.append(step, address, *append)
                                      : queues_.apply(step, address, call.operation);
     if (answer.result == queue::Answer::Result::invalid) ++invalid_;
-    work.list(Result::done).answer = queue::encoded(answer, work.context.level);
+    // Other answers are mostly short enough to need no allocation.
+    const std::uint32_t level = work.context.level;
+    work.list(Result::done).answer =
+        append != nullptr ? queue::encoded(answer, level) : queue::kFormat.encode(level, answer);
   });
 }
 

@@ -12,6 +12,8 @@
 // name.
 #pragma once
 
+#include <absl/container/inlined_vector.h>
+
 #include <compare>
 #include <cstdint>
 #include <optional>
@@ -246,7 +248,7 @@ struct Insert {
   bool has_room = true;
   /// A session that holds more takes the message only if it passes through (queue::kPassingBytes).
   queue::Share share{};
-  std::vector<Target> targets;
+  absl::InlinedVector<Target, 1> targets;  // one fits into an Operation at no cost
   /// Store the publication once per hash bucket of sessions (keys.h) instead of once per queue. The
   /// queues refer to that copy.
   bool shares = false;
@@ -254,7 +256,8 @@ struct Insert {
   void fields(auto& f) {
     unsigned room = !has_room ? 0 : share == queue::kNoShare ? 2 : 1;
     if (room == 1 && share != queue::Share{} && f.since(2)) room = 3;
-    f(publication, once, done_below, retained_feed, room, shares, targets);
+    f(publication, once, done_below, retained_feed, room, shares);
+    f.list(targets, [&f](Target& target) { f(target); });
     f.check(room <= 2 || (room == 3 && f.since(2)));
     if (room == 3) f(share);
     if (f.reads()) has_room = room != 0;

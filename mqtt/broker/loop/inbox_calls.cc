@@ -1,6 +1,5 @@
 #include "mqtt/broker/loop/inbox_calls.h"
 
-#include "config/base/assert.h"
 #include "mqtt/inbox/keys.h"
 
 namespace skald::broker {
@@ -42,17 +41,11 @@ void InboxCalls::submit_under(std::uint64_t token, inbox::Operation&& operation)
   loop_.commits.add(client_.take_gathered());
 }
 
-std::uint64_t InboxCalls::wait_for(Wait wait) {
-  const std::uint64_t token = ++last_wait_;
-  waits_.emplace(token, std::move(wait));
-  return token;
-}
+std::uint64_t InboxCalls::wait_for(Wait&& wait) { return waits_.add(std::move(wait)); }
 
 InboxCalls::Wait InboxCalls::take(std::uint64_t token) {
-  const auto found = waits_.find(token);
-  SKALD_ASSERT(found != waits_.end());
-  Wait wait = std::move(found->second);
-  waits_.erase(found);
+  Wait wait = std::move(waits_.at(token));
+  waits_.erase(token);
   return wait;
 }
 

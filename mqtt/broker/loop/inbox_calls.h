@@ -5,8 +5,6 @@
 // talks to the ranges, and this class finds the Wait for each answer's token.
 #pragma once
 
-#include <absl/container/flat_hash_map.h>
-
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -15,6 +13,7 @@
 #include <variant>
 #include <vector>
 
+#include "config/base/slots.h"
 #include "mqtt/broker/loop/loop_state.h"
 #include "mqtt/broker/loop/persistent_session.h"
 #include "mqtt/inbox/client.h"
@@ -92,7 +91,7 @@ class InboxCalls {
   }
   /// Registers `wait`, and returns the token that identifies it. Several calls of insert() may
   /// share one token.
-  std::uint64_t wait_for(Wait wait);
+  std::uint64_t wait_for(Wait&& wait);
   void insert(const mqtt::PublicationRef& publication, const inbox::Client::Options& options,
               std::vector<inbox::Insert::Target> targets, std::uint64_t token) {
     client_.insert(publication, options, std::move(targets), token);
@@ -112,8 +111,8 @@ class InboxCalls {
   /// that Wait is a T.
   template <class T>
   T* waiting(std::uint64_t token) {
-    const auto found = waits_.find(token);
-    return found == waits_.end() ? nullptr : &std::get<T>(found->second);
+    Wait* const found = waits_.find(token);
+    return found == nullptr ? nullptr : &std::get<T>(*found);
   }
 
   void on_replies(const Replies& replies);
@@ -135,8 +134,7 @@ class InboxCalls {
 
   LoopState& loop_;
   inbox::Client client_;
-  absl::flat_hash_map<std::uint64_t, Wait> waits_;  // by token
-  std::uint64_t last_wait_ = 0;
+  Slots<Wait> waits_;  // by token
 };
 
 }  // namespace skald::broker

@@ -45,15 +45,12 @@ void OpenPublishes::defer(Session& from, Publish& publish) {
   departures_.hold(from.number);
 }
 
-std::uint64_t OpenPublishes::open(Publish& publish) {
-  open_.try_emplace(++last_id_, publish);
-  return last_id_;
-}
+std::uint64_t OpenPublishes::open(Publish& publish) { return open_.add(publish); }
 
 bool OpenPublishes::join(std::uint64_t id, Session& from, std::size_t bytes) {
-  const auto found = open_.find(id);
-  if (found == open_.end()) return false;
-  auto& first = std::get<DeferredAck>(found->second.completion);
+  Open* const found = open_.find(id);
+  if (found == nullptr) return false;
+  auto& first = std::get<DeferredAck>(found->completion);
   if (first.session != from.number || *first.ticket + first.joined + 1 != from.next_ticket())
     return false;
   from.defer_acknowledge();
@@ -64,8 +61,7 @@ bool OpenPublishes::join(std::uint64_t id, Session& from, std::size_t bytes) {
 }
 
 void OpenPublishes::answered(std::uint64_t id, const PublishOutcome& outcome) {
-  const auto found = open_.find(id);
-  Open& open = found->second;
+  Open& open = open_.at(id);
   const ReasonCode so_far = open.outcome.reason;
   if (so_far == ReasonCode::no_matching_subscribers ||
       (so_far == kDropped &&
@@ -76,7 +72,7 @@ void OpenPublishes::answered(std::uint64_t id, const PublishOutcome& outcome) {
   if (--open.answers > 0) return;
   const Completion completion = std::move(open.completion);
   const PublishOutcome of_all = std::move(open.outcome);
-  open_.erase(found);
+  open_.erase(id);
   settle(completion, of_all);
 }
 

@@ -6,8 +6,7 @@
 // ranges.
 #pragma once
 
-#include <absl/container/flat_hash_map.h>
-
+#include "config/base/slots.h"
 #include "mqtt/broker/connections/departures.h"
 #include "mqtt/broker/loop/loop_state.h"
 #include "mqtt/broker/publishing/publish.h"
@@ -70,8 +69,7 @@ class OpenPublishes {
   LoopState& loop_;
   Departures& departures_;
   PersistentSessions& sessions_;
-  absl::flat_hash_map<std::uint64_t, Open> open_;
-  std::uint64_t last_id_ = 0;
+  Slots<Open> open_;
 };
 
 }  // namespace skald::broker
