@@ -64,8 +64,12 @@ std::optional<BlobRecord> BlobRecord::at(std::string_view bytes) {
 std::optional<std::string> BlobRecord::value() const {
   std::string plain;
   if (!is_compressed) return std::string(stored);
-  if (!snappy::Uncompress(stored.data(), stored.size(), &plain)) return std::nullopt;
+  if (!unpack(plain)) return std::nullopt;
   return plain;
+}
+
+bool BlobRecord::unpack(std::string& plain) const {
+  return snappy::Uncompress(stored.data(), stored.size(), &plain);
 }
 
 }  // namespace skald::store

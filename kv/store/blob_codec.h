@@ -39,6 +39,8 @@ struct BlobRecord {
   /// The record at the start of `bytes`; nothing if it is damaged.
   static std::optional<BlobRecord> at(std::string_view bytes);
   std::optional<std::string> value() const;
+  /// The same into memory that is reused; false if it fails. Requires: is_compressed.
+  bool unpack(std::string& plain) const;
 };
 
 }  // namespace skald::store

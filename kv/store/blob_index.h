@@ -35,6 +35,8 @@ class BlobIndex {
     if (found == places_.end()) return std::nullopt;
     return BlobAddress{found->second.file, found->second.offset, found->second.size};
   }
+  /// Starts to load what find() needs, which is rarely in the processor's cache.
+  void prefetch(std::string_view key) const { places_.prefetch(hash_of(key)); }
   bool empty() const { return places_.empty(); }
 
  private:

@@ -169,6 +169,7 @@ std::vector<std::optional<BlobAddress>> Blobs::indexed(
   std::vector<std::optional<BlobAddress>> addresses;
   addresses.reserve(keys.size());
   const std::lock_guard lock(mutex_);
+  for (const std::string_view key : keys) index_.prefetch(key);
   for (const std::string_view key : keys) addresses.push_back(index_.find(key));
   return addresses;
 }
@@ -182,7 +183,8 @@ std::optional<std::string_view> Blobs::try_read(std::string_view key, const Blob
   const std::optional<BlobRecord> record = BlobRecord::at(buffers.record);
   if (!record || record->key != key) return std::nullopt;
   if (!record->is_compressed) return record->stored;
-  return buffers.plain = record->value();
+  if (!record->unpack(buffers.plain)) return std::nullopt;
+  return buffers.plain;
 }
 
 std::uint64_t Blobs::live_bytes(std::string_view begin, std::string_view end) const {

@@ -75,7 +75,7 @@ class Blobs {
   struct Buffers {
     std::string path;
     std::string record;
-    std::optional<std::string> plain;
+    std::string plain;
   };
   /// Like read(), for an address that may be another key's. So a failure does not count as damage.
   /// The value points into `buffers`.

@@ -56,9 +56,8 @@ bool Feed::is_owed(const Entry& message, mqtt::TimeMs now_ms) {
       changed_.push_back({head(), std::string(message->topic())});
     return false;
   }
-  const mqtt::PublicationInfo& info = message->info();
-  return (head().until_ms == 0 || info.stamp_ms <= head().until_ms) &&
-         (info.expiry_ms == 0 || info.expiry_ms > now_ms);
+  return (head().until_ms == 0 || message->info().stamp_ms <= head().until_ms) &&
+         (!message.expires() || message->info().expiry_ms > now_ms);
 }
 
 const Entry* Feed::next(const SnapshotRef& now, std::string_view tenant, mqtt::TimeMs now_ms,

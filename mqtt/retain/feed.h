@@ -64,7 +64,7 @@ class Feed {
   /// Returns the next retained message, which belongs to the subscription head(). Each trie node
   /// visited decrements `steps`. Returns null if no subscription is waiting or if `steps` has run
   /// out; unless is_stopped(), call again in the next round. `now` is the current snapshot. The
-  /// pointer is valid until the next call.
+  /// pointer is valid until the next call, or as long as `now` if the payload is on disk.
   const Entry* next(const SnapshotRef& now, std::string_view tenant, mqtt::TimeMs now_ms,
                     std::size_t& steps);
   /// Makes next() offer its last message again. Call this if the message could not be delivered

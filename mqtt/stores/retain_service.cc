@@ -62,6 +62,7 @@ std::vector<mqtt::PublicationRef> read_batch(host::Store& store,
                                              const std::vector<retain::Entry>& entries) {
   std::vector<std::pair<store::Space, std::string>> keys;
   keys.reserve(entries.size());
+  for (const retain::Entry& entry : entries) entry.prefetch();
   for (const retain::Entry& entry : entries) {
     std::string key = retain::record_key(entry->tenant(), entry->topic());
     const std::optional<RecordPlace> place = place_of(store, key);

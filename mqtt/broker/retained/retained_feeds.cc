@@ -382,18 +382,24 @@ bool RetainedFeeds::waits_for_turn(Session& session, Owed& owed, codec::QoS qos,
 
 /// Asks for the payloads that the next `messages` lack, if any.
 void RetainedFeeds::read_ahead(const Session& session, Owed& owed, std::size_t messages) {
-  std::vector<retain::Entry> entries;
-  entries.reserve(std::min(messages, kFeedPerRound));
+  // Find all first, so that their publications are loaded at the same time.
+  std::vector<const retain::Entry*> lacking;
   retain::Feed scout = owed.feed.scout(kFeedPerRound);
   for (std::size_t steps = kFeedStepsPerRound, bytes = 0; messages > 0 && bytes < kReadBytes;
        --messages) {
     const retain::Entry* entry = scout.next(retained_, session.tenant(), loop_.now_ms, steps);
     if (entry == nullptr) break;
-    bytes += entry->whole_bytes();
+    bytes += entry->payload_bytes();
     if (cache_.find(*entry) != nullptr) continue;
-    entries.push_back(*entry);
-    owed.read_bytes += entry->whole_bytes();
+    entry->prefetch();
+    lacking.push_back(entry);
   }
+  std::vector<retain::Entry> entries;
+  entries.reserve(lacking.size());
+  std::size_t bytes = 0;
+  for (auto one = lacking.begin(); one != lacking.end() && bytes < kReadBytes; ++one)
+    bytes += entries.emplace_back(**one).whole_bytes();
+  owed.read_bytes += bytes;
   owed.given = 0;
   owed.is_reading = !entries.empty();
   if (owed.is_reading) read(session.number, std::move(entries));
