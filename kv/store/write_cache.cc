@@ -70,7 +70,8 @@ void WriteCache::add(const WriteView& write) {
 }
 
 /// The table is larger than the processor's nearer caches, so its slots are fetched ahead.
-void WriteCache::add_all(const std::vector<WriteView>& writes) {
+/// Without `flatten`, GCC drops the call of prefetch(), because it has no visible effect.
+[[gnu::flatten]] void WriteCache::add_all(const std::vector<WriteView>& writes) {
   constexpr std::size_t kAhead = 8;
   for (std::size_t i = 0; i < writes.size() + kAhead; ++i) {
     if (i < writes.size()) entries_.prefetch(Key(writes[i].key));
