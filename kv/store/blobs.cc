@@ -164,7 +164,8 @@ Result<std::string> Blobs::read(std::string_view key, const BlobAddress& address
   return database_.noted(bad_blob(path_of(address.file), address.offset));
 }
 
-std::vector<std::optional<BlobAddress>> Blobs::indexed(
+/// Without `flatten`, GCC drops the call of prefetch().
+[[gnu::flatten]] std::vector<std::optional<BlobAddress>> Blobs::indexed(
     std::span<const std::string_view> keys) const {
   std::vector<std::optional<BlobAddress>> addresses;
   addresses.reserve(keys.size());
