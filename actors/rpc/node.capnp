@@ -50,6 +50,7 @@ struct Frame {
   to @3 :UInt64;  # the node to which the receiver relays the frame; 0: none
   from @4 :UInt64;  # the origin of a relayed frame; 0: the sender itself
   soon @5 :Bool;  # the receiver need not be woken for it (Network::send_soon)
+  byCommit @6 :Bool;  # nor for this one, if it gathers requests for a commit anyway
 }
 
 interface Handshake @0xbbd7cbe746b9b5a0 {

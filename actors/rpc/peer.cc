@@ -18,16 +18,21 @@ namespace {
 
 constexpr std::uint64_t kPingAfterUs[kChannels] = {timing::kPingControlUs, timing::kPingBulkUs};
 /// The other node must not leave more calls than this without a Finish.
-constexpr std::size_t kUnfinishedCallsMax = 16 * Pushes::kCallsUnderWay;
+constexpr std::size_t kUnfinishedCallsMax = 16 * gossip::OpenCalls::kUnderWayMax;
 /// While the received frames that actors have not handled yet exceed this many bytes, we do not
 /// answer bulk calls. That makes the senders pause.
 constexpr std::uint64_t kUnhandledBytes = 256 << 20;
 
+gossip::Urgency urgency_of(schema::Frame::Reader frame) {
+  if (frame.getSoon()) return gossip::Urgency::tick;
+  return frame.getByCommit() ? gossip::Urgency::commit : gossip::Urgency::now;
+}
+
 }  // namespace
 
-/// The RPC object that the other node calls; Peer::filter() serves `push`. It refers to its Pair of connections by id, not by
-/// pointer, because the Pair may be destroyed first: Cap'n Proto may run a call after the
-/// call's connection is gone. For the same reason, this object keeps the Peer in memory.
+/// The RPC object that the other node calls; Peer::filter() serves `push`. It refers to its Pair of
+/// connections by id, not by pointer, because the Pair may be destroyed first: Cap'n Proto may run
+/// a call after the call's connection is gone. For the same reason, it keeps the Peer in memory.
 class Peer::LinkServer final : public schema::Link::Server {
  public:
   LinkServer(Peer& peer, std::uint64_t pair) : peer_(peer), handle_(peer.ctrl()), pair_(pair) {}
@@ -182,11 +187,10 @@ void Peer::tick() {
     if (silent_us >= kPingAfterUs[static_cast<std::size_t>(channel)]) ping(channel);
   }
   if (send_queues_->unhandled_bytes() <= kUnhandledBytes) {
-    for (const QuestionId question : std::exchange(pair_->held, {}))
+    for (const gossip::QuestionId question : std::exchange(pair_->held, {}))
       pair_->pushes->answer_soon(Channel::bulk, question, 0, false);
   }
-  pair_->pushes->tick();  // after the pings, which then share its packets
-  pump();
+  pump(true);  // after the pings, which then share its packets
 }
 
 void Peer::measure() {
@@ -247,8 +251,8 @@ void Peer::say_farewell() {
 }
 
 /// Makes one call in each turn of the event loop, so that timers and other peers get theirs.
-void Peer::pump() {
-  if (!is_connected() || !pair_->pushes->push()) return;
+void Peer::pump(bool is_tick) {
+  if (!is_connected() || !pair_->pushes->push(is_tick)) return;
   pair_->tasks->add(kj::evalLater([this] { pump(); }));
 }
 
@@ -273,7 +277,7 @@ bool Peer::filter(Channel channel, std::uint64_t pair, capnp::rpc::Message::Read
          call.getParams().getContent().getAs<schema::Link::PushParams>());
     return true;
   }
-  if (message.isReturn() && (message.getReturn().getAnswerId() & kOwnQuestion) != 0) {
+  if (message.isReturn() && (message.getReturn().getAnswerId() & gossip::kOwnQuestion) != 0) {
     returned(channel, message.getReturn());
     return true;
   }
@@ -293,7 +297,8 @@ void Peer::returned(Channel channel, capnp::rpc::Return::Reader answer) {
   say_farewell();
 }
 
-void Peer::take(Channel channel, QuestionId question, schema::Link::PushParams::Reader call) {
+void Peer::take(Channel channel, gossip::QuestionId question,
+                schema::Link::PushParams::Reader call) {
   Pair* const same = pair_.get();
   if (call.getDelayMs() > 0)
     same->their_delay.add(1000ULL * call.getDelayMs(), Clock::cluster_us());
@@ -319,7 +324,7 @@ void Peer::take(Channel channel, QuestionId question, schema::Link::PushParams::
       const Source source{from ? from : hello_.node, port};
       if (arrived.empty() || arrived.back().source != source) arrived.push_back({source});
       arrived.back().frames.push_back(std::exchange(partial, {}));
-      arrived.back().may_wait &= frame.getSoon();
+      arrived.back().urgency = std::min(arrived.back().urgency, urgency_of(frame));
     }
   }
   for (Arrived& whole : arrived) hand_over(*same, std::move(whole));
@@ -334,7 +339,7 @@ void Peer::hand_over(Pair& pair, Arrived arrived) {
   if (!pair.is_whole) return pair.early.push_back(std::move(arrived));
   const auto [from, port] = arrived.source;
   if (from != hello_.node && port != Port::relay) reports_.relayed(*this, from);
-  send_queues_->deliver(from, port, std::move(arrived.frames), arrived.may_wait);
+  send_queues_->deliver(from, port, std::move(arrived.frames), arrived.urgency);
 }
 
 void Peer::told(std::uint64_t pair, const gossip::Hello& hello) {

@@ -103,15 +103,15 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
     bool pinging = false;
     /// The response to the last ping. Releasing it sends a Finish, so it waits for the next ping.
     std::optional<capnp::Response<schema::Link::PingResults>> pinged;
-    std::map<Port, std::string> partial;         // the pieces of large frames received so far
-    absl::flat_hash_set<QuestionId> unfinished;  // the other node's calls of push
+    std::map<Port, std::string> partial;  // the pieces of large frames received so far
+    absl::flat_hash_set<gossip::QuestionId> unfinished;  // the other node's calls of push
   };
   using Source = std::pair<NodeId, Port>;
   /// The frames for one port that arrived in one RPC call.
   struct Arrived {
     Source source;
     std::vector<std::string> frames{};
-    bool may_wait = true;
+    gossip::Urgency urgency = gossip::Urgency::tick;
   };
   struct Pair {
     ~Pair() { pushes->close(); }
@@ -128,8 +128,8 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
     /// Frames that arrived before both connections were ready on our side. That happens when the
     /// other node finishes its setup first. connected() delivers them.
     std::vector<Arrived> early;
-    std::vector<QuestionId> held;  // bulk calls that are answered once the actors have room
-    kj::Own<kj::TaskSet> tasks;    // declared last: its promises use the other members
+    std::vector<gossip::QuestionId> held;  // bulk calls that are answered once the actors have room
+    kj::Own<kj::TaskSet> tasks;            // declared last: its promises use the other members
   };
 
   static ChannelLink& link_of(Pair& pair, Channel channel) {
@@ -138,7 +138,7 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
   void taskFailed(kj::Exception&& exception) override;
   void connected();
   void measure();
-  void pump();
+  void pump(bool is_tick = false);
   void ping(Channel channel);
   void say_farewell();
   Pair* answered(Channel channel, std::uint64_t pair);
@@ -148,7 +148,7 @@ class Peer final : public KjPinned, private kj::TaskSet::ErrorHandler {
   }
   bool filter(Channel channel, std::uint64_t pair, capnp::rpc::Message::Reader message);
   void returned(Channel channel, capnp::rpc::Return::Reader answer);
-  void take(Channel channel, QuestionId question, schema::Link::PushParams::Reader call);
+  void take(Channel channel, gossip::QuestionId question, schema::Link::PushParams::Reader call);
   void hand_over(Pair& pair, Arrived arrived);
   void told(std::uint64_t pair, const gossip::Hello& hello);
 

@@ -36,7 +36,7 @@ void put_call(std::string& out, const PushCall& push) {
   // A list of structs begins with a word of its own.
   std::size_t words =
       kWordsOf<rpc::Call, rpc::MessageTarget, rpc::Payload, schema::Link::PushParams> + 1;
-  for (const SendQueue::Piece& piece : push.pieces)
+  for (const gossip::Piece& piece : push.pieces)
     words += kWordsOf<schema::Frame> + (piece.bytes.size() + kWordBytes - 1) / kWordBytes;
   put_message(out, words, [&push](rpc::Message::Builder message) {
     rpc::Call::Builder call = message.initCall();
@@ -49,19 +49,20 @@ void put_call(std::string& out, const PushCall& push) {
     params.setDelayMs(push.delay_ms);
     auto frames = params.initFrames(static_cast<unsigned>(push.pieces.size()));
     for (unsigned i = 0; i < frames.size(); ++i) {
-      const SendQueue::Piece& piece = push.pieces[i];
+      const gossip::Piece& piece = push.pieces[i];
       schema::Frame::Builder frame = frames[i];
-      frame.setPort(static_cast<std::uint16_t>(piece.port));
+      frame.setPort(piece.port);
       frame.setRest(piece.rest);
       frame.setTo(piece.to.value);
       frame.setFrom(piece.from.value);
-      frame.setSoon(piece.soon);
+      frame.setSoon(piece.urgency == gossip::Urgency::tick);
+      frame.setByCommit(piece.urgency == gossip::Urgency::commit);
       frame.setData(kj::arrayPtr(piece.bytes.data(), piece.bytes.size()).asBytes());
     }
   });
 }
 
-void put_return(std::string& out, QuestionId question) {
+void put_return(std::string& out, gossip::QuestionId question) {
   put_message(out, kWordsOf<rpc::Return, rpc::Payload>, [question](rpc::Message::Builder message) {
     rpc::Return::Builder answer = message.initReturn();
     answer.setAnswerId(question);
@@ -69,7 +70,7 @@ void put_return(std::string& out, QuestionId question) {
   });
 }
 
-void put_finish(std::string& out, QuestionId question) {
+void put_finish(std::string& out, gossip::QuestionId question) {
   put_message(out, kWordsOf<rpc::Finish>, [question](rpc::Message::Builder message) {
     message.initFinish().setQuestionId(question);
   });

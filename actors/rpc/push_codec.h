@@ -10,26 +10,22 @@
 #include <span>
 #include <string>
 
-#include "actors/rpc/send_queue.h"
+#include "gossip/frame_queue.h"
+#include "gossip/open_calls.h"
 
 namespace skald::actors {
 
-/// Numbers a call on its connection. The library takes the lowest free numbers for its own calls,
-/// and we those with this bit. It reserves the highest bit for itself.
-using QuestionId = std::uint32_t;
-inline constexpr QuestionId kOwnQuestion = 1U << 30;
-
 struct PushCall {
-  QuestionId question = 0;
+  gossip::QuestionId question = 0;
   std::uint32_t link = 0;  ///< the number under which the other node has exported its Link
-  std::span<const SendQueue::Piece> pieces;
+  std::span<const gossip::Piece> pieces;
   bool is_pressing = false;
   std::uint32_t delay_ms = 0;
 };
 
 void put_call(std::string& out, const PushCall& call);
-void put_return(std::string& out, QuestionId question);
-void put_finish(std::string& out, QuestionId question);
+void put_return(std::string& out, gossip::QuestionId question);
+void put_finish(std::string& out, gossip::QuestionId question);
 
 /// True for a call of any method of Link.
 bool is_for_link(capnp::rpc::Call::Reader call);

@@ -80,23 +80,19 @@ void RpcNetwork::dial_all(const config::Endpoint& domain) {
 }
 
 bool RpcNetwork::send(NodeId to, Channel channel, Port port, std::string frame) {
-  const bool is_queued = queue(to, channel, port, std::move(frame));
+  const bool is_queued = queue(to, channel, port, std::move(frame), gossip::Urgency::now);
   flush(to);
   return is_queued;
 }
 
-bool RpcNetwork::queue(NodeId to, Channel channel, Port port, std::string frame) {
+bool RpcNetwork::queue(NodeId to, Channel channel, Port port, std::string frame,
+                       gossip::Urgency urgency) {
   const std::shared_ptr<SendQueue> send_queue = send_queues_->want(to);
-  return send_queue != nullptr && send_queue->queue(channel, port, std::move(frame));
+  return send_queue != nullptr && send_queue->queue(channel, port, std::move(frame), urgency);
 }
 
 void RpcNetwork::flush(NodeId to) {
   if (const std::shared_ptr<SendQueue> send_queue = send_queues_->find(to)) send_queue->flush();
-}
-
-bool RpcNetwork::send_soon(NodeId to, Port port, std::string frame) {
-  const std::shared_ptr<SendQueue> send_queue = send_queues_->want(to);
-  return send_queue != nullptr && send_queue->send_soon(port, std::move(frame));
 }
 
 void RpcNetwork::listen(Port port, caf::actor actor) {

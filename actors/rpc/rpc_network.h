@@ -54,9 +54,9 @@ class RpcNetwork final : public Network {
   std::uint16_t port() const { return port_; }
 
   bool send(NodeId to, Channel channel, Port port, std::string frame) override;
-  bool queue(NodeId to, Channel channel, Port port, std::string frame) override;
+  bool queue(NodeId to, Channel channel, Port port, std::string frame,
+             gossip::Urgency urgency) override;
   void flush(NodeId to) override;
-  bool send_soon(NodeId to, Port port, std::string frame) override;
   void listen(Port port, caf::actor actor) override;
   void listen_lazily(Port port, caf::actor actor) override;
   std::vector<PeerFrames> collect(Port port) override { return send_queues_->collect(port); }

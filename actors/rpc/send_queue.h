@@ -3,8 +3,6 @@
 // While there is no direct connection, frames are queued on the SendQueue of a third node, which
 // relays them (gossip/relay_path.h).
 //
-// The ports of a channel take turns, so that log entries pass the deliveries that wait.
-//
 // Each channel has a window that limits the bytes queued or not yet acknowledged. Frames beyond the
 // window are refused, because Cap'n Proto itself would queue without a limit.
 #pragma once
@@ -13,8 +11,6 @@
 #include <atomic>
 #include <caf/actor.hpp>
 #include <cstdint>
-#include <deque>
-#include <map>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -22,6 +18,7 @@
 
 #include "actors/state/network.h"
 #include "actors/state/peer_stats.h"
+#include "gossip/frame_queue.h"
 
 namespace skald::actors {
 
@@ -33,29 +30,15 @@ class Pushes;
 
 class SendQueue {
  public:
-  /// A frame, or a part of a large one.
-  struct Piece {
-    Port port = Port::cluster;
-    std::string bytes;
-    std::size_t rest = 0;         ///< bytes of the same frame that follow in later pieces
-    NodeId to{};                  ///< if set, the peer relays the frame to this node
-    NodeId from{};                ///< if set, we relay the frame from this node
-    bool soon = false;            ///< not urgent; see Network::send_soon()
-    std::uint64_t queued_us = 0;  ///< by Clock::cluster_us()
-  };
-
   SendQueue(NodeId node, const std::array<std::uint64_t, kChannels>& windows)
       : node_(node), windows_(windows) {}
 
   // Any thread may call the following functions.
 
   /// See Network::queue().
-  bool queue(Channel channel, Port port, std::string frame);
+  bool queue(Channel channel, Port port, std::string frame, gossip::Urgency urgency);
   /// Sends the urgent frames from this thread, or wakes the peer actor for them.
   void flush();
-  /// Queues a frame that is not urgent (Network::send_soon()). It is sent with the next urgent
-  /// frame, or at the peer actor's next tick.
-  bool send_soon(Port port, std::string frame);
   /// Sends a frame on the direct connection, never through a relay. If `to` is set, the peer
   /// relays the frame to that node. If `from` is set, we are relaying it for that node.
   bool pass_on(Channel channel, Port port, std::string frame, NodeId to, NodeId from);
@@ -90,46 +73,27 @@ class SendQueue {
 
   /// When the oldest bulk frame that has not left was queued; ~0 if there is none.
   std::uint64_t oldest_us() const;
-  /// The size that the queued frames would have in a call.
-  std::size_t queued_bytes(Channel channel) const {
-    return queued_bytes_[static_cast<std::size_t>(channel)].load(std::memory_order_relaxed);
-  }
-  /// Moves the data for one RPC call, up to `max_bytes`, to the empty `taken`. A larger frame is
-  /// split over several calls, and its last piece may be followed by whole frames. Other ports get their turns between those pieces.
-  void take(Channel channel, std::size_t max_bytes, std::vector<Piece>& taken);
+  // See gossip::FrameQueue.
+  std::size_t queued_bytes(Channel channel);
+  void take(Channel channel, std::size_t max_bytes, std::vector<gossip::Piece>& taken);
   /// Called when the other node has acknowledged bytes from take().
   void answered(Channel channel, std::uint64_t bytes);
   void count_messages(Channel channel, std::uint64_t messages);
 
  private:
-  struct Waiting {
-    Port port = Port::cluster;
-    std::string frame;
-    NodeId to;
-    NodeId from;
-    bool soon = false;
-    std::size_t sent = 0;  // bytes of the frame already sent in pieces
-    std::uint64_t queued_us = 0;
-  };
-  struct PortQueue {
-    std::deque<Waiting> frames;
-    std::uint64_t bytes = 0;
-  };
   struct Queue {
-    std::map<Port, PortQueue> ports;
-    std::deque<PortQueue*> turns;  // those that have frames
+    gossip::FrameQueue frames;
     ChannelStats stats;
   };
 
   std::shared_ptr<SendQueue> way() const;
-  bool add(Channel channel, Waiting waiting);
+  bool add(Channel channel, gossip::Piece frame);
   Queue& queue_of(Channel channel) { return queues_[static_cast<std::size_t>(channel)]; }
 
   const NodeId node_;
   const std::array<std::uint64_t, kChannels> windows_;
   std::atomic<std::uint64_t> heard_us_{0};  // time of the last answer, by KjLoop::awake_us()
-  std::array<std::atomic<std::size_t>, kChannels> queued_bytes_{};  // changed under mutex_
-  mutable std::mutex mutex_;                                        // guards all members below
+  mutable std::mutex mutex_;                // guards all members below
   std::array<Queue, kChannels> queues_;
   caf::actor peer_;
   std::shared_ptr<Pushes> pushes_;  // null unless connected directly

@@ -134,7 +134,8 @@ SendQueues::Listener SendQueues::listener(Port port) const {
   return found == listeners_.end() ? Listener{} : found->second;
 }
 
-void SendQueues::deliver(NodeId from, Port port, std::vector<std::string> frames, bool may_wait) {
+void SendQueues::deliver(NodeId from, Port port, std::vector<std::string> frames,
+                         gossip::Urgency urgency) {
   const Listener to = listener(port);
   if (!to.actor) return;
   std::uint64_t bytes = 0;
@@ -148,7 +149,7 @@ void SendQueues::deliver(NodeId from, Port port, std::vector<std::string> frames
   if (to.backlog) {
     const std::lock_guard lock(to.backlog->mutex);
     to.backlog->frames.push_back(std::move(message));
-    may_wait = may_wait && to.backlog->frames.size() < kMaxPiled;
+    const bool may_wait = urgency == gossip::Urgency::tick && to.backlog->frames.size() < kMaxPiled;
     if (may_wait || std::exchange(to.backlog->told, true)) return;
     message = {from, port, {}};
   }

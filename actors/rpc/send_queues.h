@@ -50,9 +50,10 @@ class SendQueues {
   /// Returns the node's SendQueue, creating it if necessary. Returns null if there are too many
   /// nodes, or if forget() was called for this node.
   std::shared_ptr<SendQueue> make(NodeId node);
-  /// Passes frames to the port's listener, or drops them if there is none. With `may_wait`, a
-  /// listener that polls collect() is not woken.
-  void deliver(NodeId from, Port port, std::vector<std::string> frames, bool may_wait = false);
+  /// Passes frames to the port's listener, or drops them if there is none. Only a listener that polls
+  /// collect() is spared a wake for those that are not urgent.
+  void deliver(NodeId from, Port port, std::vector<std::string> frames,
+               gossip::Urgency urgency = gossip::Urgency::now);
   /// Updates the queue and notifies all listeners.
   void set_connected(SendQueue& send_queue, const PeerChanged& change, const std::string& name);
   /// Makes `via` the relay for `node`; 0 means no relay. If the relay has changed, notifies all

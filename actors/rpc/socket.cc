@@ -61,7 +61,7 @@ bool Socket::is_retransmitting() const {
 }
 
 // -- TLS. OpenSSL works on two memory buffers. The records that a read produces leave with the next
-// write. No close_notify is sent: RPC messages carry their length, so truncation is detected anyway.
+// write. No close_notify is sent: RPC messages carry their length, so a cut is detected anyway.
 
 kj::Promise<void> Socket::secure(SSL_CTX* context, Side side) {
   ssl_.reset(SSL_new(context));

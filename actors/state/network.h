@@ -23,6 +23,7 @@
 #include "config/base/ids.h"
 #include "config/base/link_state.h"
 #include "config/base/store_kind.h"
+#include "gossip/frame_queue.h"
 
 struct ssl_ctx_st;  // OpenSSL's SSL_CTX
 
@@ -91,15 +92,16 @@ class Network {
   /// the stats.
   virtual bool send(NodeId to, Channel channel, Port port, std::string frame) = 0;
   /// Like send(), but the frame may wait for flush(). So the frames of one round share a call.
-  virtual bool queue(NodeId to, Channel channel, Port port, std::string frame) {
+  ///
+  /// Urgency::tick is for small frames on the control channel. They may be delayed by up to
+  /// timing::kNetworkTickMs on each node, because each separate packet wakes threads on both.
+  virtual bool queue(NodeId to, Channel channel, Port port, std::string frame, gossip::Urgency) {
     return send(to, channel, port, std::move(frame));
   }
   /// Sends the frames that queue() has taken for the node. Thread-safe; never blocks.
   virtual void flush(NodeId /*to*/) {}
-  /// Like send(), for a small frame that may be delayed by up to timing::kNetworkTickMs on each
-  /// node. Such frames are batched, because each separate message wakes threads on both nodes.
-  virtual bool send_soon(NodeId to, Port port, std::string frame) {
-    return send(to, Channel::control, port, std::move(frame));
+  bool send_soon(NodeId to, Port port, std::string frame) {
+    return queue(to, Channel::control, port, std::move(frame), gossip::Urgency::tick);
   }
   /// True if all nodes answer and the bulk channels have been quiet for a second. In this mode,
   /// send_soon() delays frames twice as long, and listeners may call collect() half as often.

@@ -267,12 +267,13 @@ void StoreActor::carry_out() {
 
 bool StoreActor::send_frame(const host::Frame& frame) {
   if (node_.network == nullptr) return false;
-  if (frame.channel == host::Frame::Channel::lazy) {
-    return node_.network->send_soon(frame.to, port_, wire::encode(frame.body));
-  }
+  const gossip::Urgency urgency = frame.channel == host::Frame::Channel::lazy
+                                      ? gossip::Urgency::tick
+                                  : frame.has_requests() ? gossip::Urgency::commit
+                                                         : gossip::Urgency::now;
   const bool is_bulk = frame.channel == host::Frame::Channel::bulk;
   return node_.network->queue(frame.to, is_bulk ? Channel::bulk : Channel::control, port_,
-                              wire::encode(frame.body));
+                              wire::encode(frame.body), urgency);
 }
 
 void StoreActor::use_disks(stores::Ready& ready) {

@@ -34,6 +34,8 @@ struct Frame {
   Channel channel = Channel::bulk;
   wire::StoreFrame body;
   std::uint8_t tag = 0;  ///< chosen by the application, and passed to Application::not_sent()
+
+  bool has_requests() const { return std::holds_alternative<std::vector<wire::Request>>(body); }
 };
 
 /// One background maintenance job on the data store. By default, it collects garbage. If `compact`

@@ -142,9 +142,9 @@ BOOST_FIXTURE_TEST_CASE(what_the_kernel_does_not_take_from_another_thread_follow
 BOOST_FIXTURE_TEST_CASE(the_library_takes_our_calls_and_finishes, BesideLibrary) {
   auto link = rpc.bootstrap(network.getPeerVatId()).castAs<schema::Link>();
   link.whenResolved().wait(io.waitScope);
-  std::vector<QuestionId> returned;
+  std::vector<gossip::QuestionId> returned;
   network.set_filter([&](capnp::rpc::Message::Reader message) {
-    if (!message.isReturn() || (message.getReturn().getAnswerId() & kOwnQuestion) == 0)
+    if (!message.isReturn() || (message.getReturn().getAnswerId() & gossip::kOwnQuestion) == 0)
       return false;
     BOOST_TEST(message.getReturn().isResults());
     returned.push_back(message.getReturn().getAnswerId());
@@ -152,17 +152,17 @@ BOOST_FIXTURE_TEST_CASE(the_library_takes_our_calls_and_finishes, BesideLibrary)
   });
   const auto round_trip = [&] { link.pingRequest().send().wait(io.waitScope); };
   round_trip();
-  const SendQueue::Piece pieces[] = {{Port::gossip, "odd"}, {Port::admin, ""}};
+  const gossip::Piece pieces[] = {{5, "odd"}, {7, ""}};
   // The library would end the connection if the number were still in use at the second call.
   for (int times = 0; times < 2; ++times) {
     network.write([&](std::string& out) {
-      put_call(out, {kOwnQuestion, network.called_link(), pieces});
+      put_call(out, {gossip::kOwnQuestion, network.called_link(), pieces});
     });
     round_trip();
-    network.write([](std::string& out) { put_finish(out, kOwnQuestion); });
+    network.write([](std::string& out) { put_finish(out, gossip::kOwnQuestion); });
   }
   round_trip();
-  BOOST_TEST(returned == (std::vector{kOwnQuestion, kOwnQuestion}));
+  BOOST_TEST(returned == (std::vector{gossip::kOwnQuestion, gossip::kOwnQuestion}));
   BOOST_TEST(frames == (std::vector<std::string>{"5:odd", "7:", "5:odd", "7:"}));
 }
 
