@@ -19,6 +19,7 @@
 #include "actors/process/log.h"
 #include "actors/process/logging.h"
 #include "config/base/assert.h"
+#include "kv/host/requests.h"
 #include "mqtt/admin/loop/loop_queries.h"
 #include "mqtt/admin/operations/question.h"
 #include "mqtt/broker/definitions/file_edits.h"
@@ -65,7 +66,6 @@ void LoopActor::open() {
     new_burst();
     broker_.tick(Clock::cluster_us());
   });
-  alarm_.emplace(loop().base());
   throttle_event_ = evtimer_new(loop().base(), &LoopActor::on_throttle, this);
   SKALD_ASSERT(throttle_event_ != nullptr);
   const std::size_t loops = node_.connections.size();
@@ -154,7 +154,6 @@ void LoopActor::write_journal(const WriteJournal& write) {
 void LoopActor::on_exit() {
   loop().set_client(nullptr);
   ticker_.reset();
-  alarm_.reset();
   if (throttle_event_ != nullptr) event_free(std::exchange(throttle_event_, nullptr));
 }
 
@@ -183,7 +182,7 @@ void LoopActor::on_round() noexcept {
   take_issuer_keys();
   begin_handshakes();
   if (const std::uint64_t us = broker_.end_round(Clock::cluster_us(), node_.clock.now_us()))
-    alarm_->wake_within(us);
+    loop().wake_within(us);
   carry_out();
   ticker_->set_period(broker_.tick_period_ms());
   if (stop_asked_by_ != nullptr) maybe_stopped();
@@ -285,15 +284,14 @@ void LoopActor::ask_stores(broker::Ready& ready) {
          RecordsWanted{std::move(ready.renewed_users), {}, {}});
   }
   if (!ready.retain.empty()) {
-    send(node_.stores[static_cast<std::size_t>(StoreKind::retain)],
-         RangeRequests{std::move(ready.retain)});
+    send_requests(node_.stores[static_cast<std::size_t>(StoreKind::retain)], ready.retain);
   }
   for (RetainedRead& read : ready.retained_reads)
     send(node_.stores[static_cast<std::size_t>(StoreKind::retain)], std::move(read));
   const caf::actor& inboxes = node_.stores[static_cast<std::size_t>(StoreKind::inbox)];
   for (broker::InboxRequest& inbox_request : ready.inbox) {
     if (auto* requests = std::get_if<broker::Requests>(&inbox_request)) {
-      send(inboxes, RangeRequests{std::move(*requests)});
+      send_requests(inboxes, *requests);
     } else if (auto* state = std::get_if<SessionStateWanted>(&inbox_request)) {
       send(inboxes, std::move(*state));
     } else if (auto* fetch = std::get_if<FetchMessages>(&inbox_request)) {
@@ -306,6 +304,11 @@ void LoopActor::ask_stores(broker::Ready& ready) {
       send(inboxes, std::move(std::get<IntentsDone>(inbox_request)));
     }
   }
+}
+
+void LoopActor::send_requests(const caf::actor& store, broker::Requests& requests) {
+  const Loop::Deferral deferral(store, host::weight(requests));
+  send(store, RangeRequests{std::move(requests)});
 }
 
 void LoopActor::ask_authenticator(broker::Ready& ready) {

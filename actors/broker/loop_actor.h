@@ -16,7 +16,6 @@
 #include <string_view>
 
 #include "actors/broker/connection_log.h"
-#include "actors/loop/alarm.h"
 #include "actors/loop/pinned.h"
 #include "actors/loop/ticker.h"
 #include "actors/messages/admin.h"
@@ -105,6 +104,7 @@ class LoopActor final : public Pinned, private Loop::Client, private broker::Sha
   void send_all(broker::Ready ready);
   void ask_authenticator(broker::Ready& ready);
   void ask_stores(broker::Ready& ready);
+  void send_requests(const caf::actor& store, broker::Requests& requests);
   void send_to_loops(broker::Ready& ready);
   void send_to_nodes(const broker::Ready& ready);
   void hear(const PeerFrames& frames);
@@ -117,7 +117,6 @@ class LoopActor final : public Pinned, private Loop::Client, private broker::Sha
   broker::HandshakeQueue<Accepted> plain_line_{broker::kPlainHandshakesPerRound};
 
   std::optional<Ticker> ticker_;
-  std::optional<Alarm> alarm_;
   event* throttle_event_ = nullptr;  // pending while inserts into an inbox are throttled
   // Number of accepted sockets that were closed unread, because the client had already gone.
   std::uint64_t abandoned_ = 0;

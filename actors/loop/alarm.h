@@ -1,7 +1,7 @@
 // A one-shot timer with microsecond precision that wakes a Loop, so that its on_round() runs.
 // libevent's own timers are too coarse for that (ticker.h).
 //
-// Created, used and destroyed on the thread of its loop.
+// Created and destroyed while its loop does not run.
 #pragma once
 
 #include <event2/event.h>
@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include <cstdint>
+#include <mutex>
 
 #include "actors/process/clock.h"
 #include "config/base/assert.h"
@@ -17,11 +18,9 @@ namespace skald::actors {
 
 class Alarm {
  public:
-  explicit Alarm(event_base* base)
+  Alarm(event_base* base, event_callback_fn ring, void* argument)
       : fd_(timerfd_create(CLOCK_BOOTTIME, TFD_NONBLOCK | TFD_CLOEXEC)),
-        event_(event_new(
-            base, fd_, EV_READ | EV_PERSIST | EV_ET, [](evutil_socket_t, short, void*) noexcept {},
-            nullptr)) {
+        event_(event_new(base, fd_, EV_READ | EV_PERSIST | EV_ET, ring, argument)) {
     SKALD_ASSERT(fd_ >= 0 && event_ != nullptr && event_add(event_, nullptr) == 0);
   }
   ~Alarm() {
@@ -32,9 +31,10 @@ class Alarm {
   Alarm& operator=(const Alarm&) = delete;
 
   /// Wakes the loop in `us` microseconds, unless a wake-up is pending that is not much later.
-  /// Requires: us > 0.
+  /// Requires: us > 0. Thread-safe.
   void wake_within(std::uint64_t us) {
     constexpr std::uint64_t kSlackUs = 20;  // callers read their own clock a moment earlier
+    const std::lock_guard lock(mutex_);
     const std::uint64_t now_us = Clock::monotonic_us();
     if (now_us < due_us_ && due_us_ <= now_us + us + kSlackUs) return;
     due_us_ = now_us + us;
@@ -46,7 +46,8 @@ class Alarm {
  private:
   const int fd_;
   event* const event_;
-  std::uint64_t due_us_ = 0;
+  std::mutex mutex_;
+  std::uint64_t due_us_ = 0;  // guarded by mutex_
 };
 
 }  // namespace skald::actors

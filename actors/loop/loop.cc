@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "actors/loop/alarm.h"
+#include "actors/loop/pinned.h"
 #include "actors/process/allocator.h"
 #include "actors/process/thread_name.h"
 #include "config/base/assert.h"
@@ -11,6 +13,7 @@ namespace skald::actors {
 namespace {
 
 thread_local const Loop* current_loop = nullptr;
+thread_local const Loop* deferred_loop = nullptr;  // that of the thread's Deferral
 
 }  // namespace
 
@@ -26,11 +29,13 @@ Loop::Loop(caf::actor_system& system, std::uint16_t index, std::string name)
   wake_event_ =
       event_new(base_, remote_jobs_.fd(), EV_READ | EV_PERSIST | EV_ET, &Loop::on_wake, this);
   SKALD_ASSERT(wake_event_ != nullptr && event_add(wake_event_, nullptr) == 0);
+  alarm_ = std::make_unique<Alarm>(base_, &Loop::on_wake, this);
 }
 
 Loop::~Loop() {
   stop();
   for (caf::resumable* job : jobs_) caf::intrusive_ptr_release(job);
+  alarm_.reset();
   event_free(wake_event_);
   event_base_free(base_);
 }
@@ -49,7 +54,40 @@ void Loop::exec_later(caf::resumable* job) {
   if (current_loop == this) {
     jobs_.push_back(job);
   } else {
-    remote_jobs_.push(job);
+    remote_jobs_.push(job, deferred_loop != this);
+  }
+}
+
+void Loop::wake_within(std::uint64_t us) { alarm_->wake_within(us); }
+
+void Loop::gather_for(std::uint64_t us, std::size_t bytes) {
+  gathers_bytes_.store(static_cast<std::int64_t>(bytes), std::memory_order_relaxed);
+  gathers_until_us_.store(us == 0 ? 0 : Clock::monotonic_us() + us, std::memory_order_relaxed);
+}
+
+Loop::Deferral::Deferral(const caf::actor& to, std::size_t bytes) {
+  auto* const pinned = dynamic_cast<Pinned*>(caf::actor_cast<caf::abstract_actor*>(to));
+  if (pinned == nullptr) return;
+  Loop& loop = pinned->loop();
+  const std::uint64_t now_us = Clock::monotonic_us(), until_us = loop.gathers_until_us_;
+  if (now_us >= until_us || (loop.gathers_bytes_ -= static_cast<std::int64_t>(bytes)) <= 0) return;
+  deferred_loop = loop_ = &loop;
+  for_us_ = until_us - now_us;
+}
+
+/// The alarm is set last, so that it cannot ring before the job is there.
+Loop::Deferral::~Deferral() {
+  deferred_loop = nullptr;
+  if (loop_ != nullptr) loop_->wake_within(for_us_);
+}
+
+/// CAF schedules an actor only for its first message. If that was deferred, a second one has to
+/// wake the loop itself.
+void Loop::enqueued(std::atomic<bool>& has_deferred) {
+  if (deferred_loop == this) {
+    has_deferred = true;
+  } else if (has_deferred && has_deferred.exchange(false)) {
+    remote_jobs_.hurry();
   }
 }
 

@@ -8,18 +8,22 @@
 
 #include <event2/event.h>
 
+#include <atomic>
 #include <caf/actor_system.hpp>
 #include <caf/execution_unit.hpp>
 #include <caf/resumable.hpp>
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <memory>
 #include <string>
 #include <thread>
 
 #include "actors/loop/remote_jobs.h"
 
 namespace skald::actors {
+
+class Alarm;
 
 class Loop final : public caf::execution_unit {
  public:
@@ -45,6 +49,30 @@ class Loop final : public caf::execution_unit {
 
   /// Schedules `job` and takes over one reference to it, as CAF's schedulers do. Thread-safe.
   void exec_later(caf::resumable* job) override;
+
+  /// Makes a round come within `us` > 0 microseconds. Thread-safe.
+  void wake_within(std::uint64_t us);
+  /// Announces that the Client would only keep requests for the next `us` microseconds, as long as
+  /// they have less than `bytes` together. See Deferral.
+  void gather_for(std::uint64_t us, std::size_t bytes);
+
+  /// While it lives, its thread sends requests of `bytes` to an actor of the loop. If the loop
+  /// gathers requests, they do not wake it: they are handled when the gathering ends, or with the
+  /// actor's next other message.
+  class Deferral {
+   public:
+    /// `to` may be any actor; only a Pinned one can gather.
+    Deferral(const caf::actor& to, std::size_t bytes);
+    ~Deferral();
+    Deferral(const Deferral&) = delete;
+    Deferral& operator=(const Deferral&) = delete;
+
+   private:
+    Loop* loop_ = nullptr;  // null if the requests are not deferred
+    std::uint64_t for_us_ = 0;
+  };
+  /// Pinned calls it after each message. Thread-safe.
+  void enqueued(std::atomic<bool>& has_deferred);
 
   /// Calls `send`, then immediately runs the actors that its messages woke, ahead of all queued
   /// jobs. This lets Client::on_round() get results from other actors of the loop before it
@@ -87,6 +115,9 @@ class Loop final : public caf::execution_unit {
   const std::string name_;
   event_base* base_ = nullptr;
   event* wake_event_ = nullptr;
+  std::unique_ptr<Alarm> alarm_;
+  std::atomic<std::uint64_t> gathers_until_us_ = 0;  // by Clock::monotonic_us()
+  std::atomic<std::int64_t> gathers_bytes_ = 0;
   Client* client_ = nullptr;
   std::deque<caf::resumable*> jobs_;         // used only on the loop's thread
   std::deque<std::function<void()>> steps_;  // likewise

@@ -4,6 +4,7 @@
 // its loop, just as CAF pins its own brokers to the multiplexer.
 #pragma once
 
+#include <atomic>
 #include <caf/event_based_actor.hpp>
 #include <utility>
 
@@ -21,6 +22,7 @@ class Pinned : public WithStats<caf::event_based_actor> {
 
   void enqueue(caf::mailbox_element_ptr element, caf::execution_unit*) override {
     WithStats::enqueue(std::move(element), loop_);
+    loop_->enqueued(has_deferred_);
   }
   void enqueue(caf::strong_actor_ptr sender, caf::message_id id, caf::message content,
                caf::execution_unit*) override {
@@ -38,6 +40,7 @@ class Pinned : public WithStats<caf::event_based_actor> {
   virtual Handlers make_handlers() = 0;
 
   Loop* loop_;
+  std::atomic<bool> has_deferred_ = false;  // see Loop::Deferral
 };
 
 /// Spawns an actor that runs only on `loop`. `Options` are those of caf::actor_system::spawn.

@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <cstdint>
+#include <utility>
 
 #include "config/base/assert.h"
 
@@ -20,14 +21,19 @@ RemoteJobs::~RemoteJobs() {
   close(fd_);
 }
 
-void RemoteJobs::push(caf::resumable* job) {
-  bool was_empty = false;
-  {
-    const std::lock_guard lock(mutex_);
-    was_empty = jobs_.empty();
-    jobs_.push_back(job);
-  }
-  if (was_empty) wake();
+void RemoteJobs::push(caf::resumable* job, bool wakes) {
+  std::unique_lock lock(mutex_);
+  jobs_.push_back(job);
+  if (!wakes || std::exchange(is_woken_, true)) return;
+  lock.unlock();
+  wake();
+}
+
+void RemoteJobs::hurry() {
+  std::unique_lock lock(mutex_);
+  if (jobs_.empty() || std::exchange(is_woken_, true)) return;
+  lock.unlock();
+  wake();
 }
 
 void RemoteJobs::stop() {
@@ -43,6 +49,7 @@ bool RemoteJobs::take(std::deque<caf::resumable*>& jobs) {
   const std::lock_guard lock(mutex_);
   jobs.insert(jobs.end(), jobs_.begin(), jobs_.end());
   jobs_.clear();
+  is_woken_ = false;
   return !stopping_;
 }
 

@@ -1,5 +1,5 @@
 // Passes CAF jobs from any thread to an execution unit that waits on file descriptors. It consists
-// of a locked queue and an eventfd that is signalled when the queue becomes non-empty.
+// of a locked queue and an eventfd that is signalled once until the queue is taken.
 #pragma once
 
 #include <caf/resumable.hpp>
@@ -16,8 +16,11 @@ class RemoteJobs {
   RemoteJobs(const RemoteJobs&) = delete;
   RemoteJobs& operator=(const RemoteJobs&) = delete;
 
-  /// Queues `job` and takes over one reference to it. Thread-safe.
-  void push(caf::resumable* job);
+  /// Queues `job` and takes over one reference to it. Unless it `wakes`, the job waits for
+  /// the next take(). Thread-safe.
+  void push(caf::resumable* job, bool wakes = true);
+  /// Wakes the thread if any job waits. Thread-safe.
+  void hurry();
   /// Makes take() return false, which tells the receiving thread to stop. Thread-safe.
   void stop();
 
@@ -33,6 +36,7 @@ class RemoteJobs {
   int fd_ = -1;
   std::mutex mutex_;
   std::vector<caf::resumable*> jobs_;  // guarded by mutex_
+  bool is_woken_ = false;              // guarded by mutex_
   bool stopping_ = false;              // guarded by mutex_
 };
 

@@ -2,9 +2,11 @@
 
 #include <chrono>
 #include <mutex>
+#include <optional>
 #include <utility>
 
 #include "actors/loop/envelope.h"
+#include "actors/loop/loop.h"
 #include "actors/process/fail_points.h"
 #include "config/base/hex.h"
 
@@ -149,10 +151,13 @@ void SendQueues::deliver(NodeId from, Port port, std::vector<std::string> frames
   if (to.backlog) {
     const std::lock_guard lock(to.backlog->mutex);
     to.backlog->frames.push_back(std::move(message));
-    const bool may_wait = urgency == gossip::Urgency::tick && to.backlog->frames.size() < kMaxPiled;
-    if (may_wait || std::exchange(to.backlog->told, true)) return;
+    if (to.backlog->frames.size() >= kMaxPiled) urgency = gossip::Urgency::now;
+    if (urgency == gossip::Urgency::tick || to.backlog->told) return;
+    to.backlog->told = urgency == gossip::Urgency::now;
     message = {from, port, {}};
   }
+  std::optional<Loop::Deferral> deferral;
+  if (urgency == gossip::Urgency::commit) deferral.emplace(to.actor, bytes);
   // Send without an execution unit, so that the actor does not run on the RPC thread.
   send_to(to.actor, std::move(message));
 }

@@ -42,7 +42,6 @@ StoreActor::StoreActor(caf::actor_config& config, NodeState& node,
 Handlers StoreActor::make_handlers() {
   loop().set_client(this);
   ticker_.emplace(loop().base(), timing::kTickMs * Clock::time_scale(), [this] { tick(); });
-  alarm_.emplace(loop().base());
   if (node_.network != nullptr) node_.network->listen_lazily(port_, self());
   store_.start();
   return {[this](RangeRequests& asked) { store_.request(requester(), std::move(asked.requests)); },
@@ -103,7 +102,6 @@ Handlers StoreActor::make_handlers() {
 void StoreActor::on_exit() {
   loop().set_client(nullptr);
   ticker_.reset();
-  alarm_.reset();
   // End the replica actors right now, because they must not outlive the store's core.
   loop().run_ahead([this] {
     for (const auto& [range, replica] : std::exchange(replicas_, {})) {
@@ -223,6 +221,9 @@ void StoreActor::on_round() noexcept {
     break;
   }
   store_.end_round();
+  // Before the replies leave, because they may prompt the next requests.
+  const auto gathering = store_.requests().gathering(node_.clock.now_us());
+  loop().gather_for(gathering.us, gathering.bytes);
   carry_out();
 }
 
@@ -255,7 +256,7 @@ void StoreActor::carry_out() {
   use_disks(ready);
   if (ready.tick_period_ms != 0) ticker_->set_period(ready.tick_period_ms * Clock::time_scale());
   if (ready.tick_within_ms != 0) ticker_->tick_within(ready.tick_within_ms);
-  if (ready.round_within_us != 0) alarm_->wake_within(ready.round_within_us);
+  if (ready.round_within_us != 0) loop().wake_within(ready.round_within_us);
   for (const Notice& notice : ready.notices) log(notice);
   tell_node(ready);
   tell_of_epochs(ready);

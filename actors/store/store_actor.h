@@ -17,7 +17,6 @@
 #include <optional>
 #include <vector>
 
-#include "actors/loop/alarm.h"
 #include "actors/loop/pinned.h"
 #include "actors/loop/ticker.h"
 #include "actors/messages/admin.h"
@@ -77,7 +76,6 @@ class StoreActor final : public Pinned, private Loop::Client {
   const NodeView view_{node_};
   admin::StoreQueries queries_{view_, service_};
   std::optional<Ticker> ticker_;
-  std::optional<Alarm> alarm_;
   std::map<RangeId, caf::actor> replicas_;
   // The node's liveness epoch and the actors that serve in it. Empty until the node serves.
   NodeServes serves_;

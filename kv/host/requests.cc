@@ -11,19 +11,20 @@ namespace {
 /// Requests and replies go in frames of about this size.
 constexpr std::size_t kFrameBytes = 1 << 20;
 
-std::size_t weight(const wire::Request& request) {
+template <class Request>
+std::size_t weight_of(const Request& request) {
   const auto* data = std::get_if<range::DataRequest>(&request.body);
   return data == nullptr ? 64 : data->bytes.size() + 64;
 }
 
-std::size_t weight(const wire::Reply& reply) { return reply.reply.bytes.size() + 64; }
+std::size_t weight_of(const wire::Reply& reply) { return reply.reply.bytes.size() + 64; }
 
 template <class Item>
 void in_frames(FlatMap<NodeId, std::vector<Item>>& gathered, Ready& ready) {
   for (auto& [node, items] : gathered) {
     auto first = items.begin();
     std::size_t bytes = 0;
-    for (auto at = first; at != items.end(); bytes += weight(*at++)) {
+    for (auto at = first; at != items.end(); bytes += weight_of(*at++)) {
       if (bytes < kFrameBytes) continue;
       std::vector<Item> full(std::make_move_iterator(first), std::make_move_iterator(at));
       ready.frames.push_back({node, Frame::Channel::bulk, std::move(full)});
@@ -46,6 +47,12 @@ range::Reply unknown() { return {range::Outcome::kUnknown, {}, 0, {}, {}}; }
 
 }  // namespace
 
+std::size_t weight(const std::vector<route::Router::Request>& requests) {
+  std::size_t bytes = 0;
+  for (const route::Router::Request& request : requests) bytes += weight_of(request);
+  return bytes;
+}
+
 std::uint64_t id_of(const wire::Request& request) {
   return std::visit([](const auto& body) { return body.id; }, request.body);
 }
@@ -57,7 +64,7 @@ void Requests::open(wire::Request request, Origin origin, NodeId at, std::uint64
   open_.push_back(
       {++last_id_, std::move(origin), at, now_ms, may_be_lost, false, command_of(request)});
   std::visit([this](auto& body) { body.id = last_id_; }, request.body);
-  (at ? forwarding_ : proposing_).add(weight(request), data == nullptr ? 0 : data->senders);
+  (at ? forwarding_ : proposing_).add(weight_of(request), data == nullptr ? 0 : data->senders);
   (at ? to_peers_[at] : local_).push_back(std::move(request));
 }
 
@@ -133,6 +140,13 @@ void Requests::flush(Ready& ready, std::uint64_t wall_us) {
   if (wait_us != 0 && (ready.round_within_us == 0 || wait_us < ready.round_within_us))
     ready.round_within_us = wait_us;
   flush_requesters(ready);
+}
+
+route::CommitInterval::Gathering Requests::gathering(std::uint64_t wall_us) const {
+  const auto local = proposing_.gathering(wall_us), remote = forwarding_.gathering(wall_us);
+  if (local && remote)
+    return {std::min(local->us, remote->us), std::min(local->bytes, remote->bytes)};
+  return local.value_or(remote.value_or(route::CommitInterval::Gathering{}));
 }
 
 void Requests::flush_requesters(Ready& ready) {

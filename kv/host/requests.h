@@ -17,6 +17,7 @@
 #include "config/base/flat_map.h"
 #include "kv/host/ready.h"
 #include "kv/route/commit_interval.h"
+#include "kv/route/router.h"
 
 namespace skald::host {
 
@@ -76,6 +77,9 @@ class Requests {
   /// Sends the replies, and the requests for other nodes if their turn has come. Asks for another
   /// round if requests are left.
   void flush(Ready& ready, std::uint64_t wall_us);
+  /// How long further requests would only wait here. The first one in a second for the other kind of
+  /// leader, local or remote, may then wait as long.
+  route::CommitInterval::Gathering gathering(std::uint64_t wall_us) const;
 
   /// True if there are open requests, and none of them was promised a sync.
   bool may_all_be_lost() const { return unpromised_ > 0 && unpromised_ == size(); }
@@ -101,6 +105,8 @@ class Requests {
   std::vector<std::pair<Requester, Replies>> for_requesters_;
 };
 
+/// What the requests of a loop count towards a full batch.
+std::size_t weight(const std::vector<route::Router::Request>& requests);
 std::uint64_t id_of(const wire::Request& request);
 
 }  // namespace skald::host

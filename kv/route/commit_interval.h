@@ -14,9 +14,11 @@
 // A pure value.
 #pragma once
 
+#include <algorithm>
 #include <bit>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <utility>
 
 #include "kv/range/requests.h"
@@ -55,13 +57,22 @@ class CommitInterval {
   /// may. `now_us` is node time.
   std::uint64_t release(std::uint64_t now_us) {
     if (!holds() || interval_us_ == 0) return bytes_ = 0;
-    const std::uint64_t turn = (now_us + lead_us_) / interval_us_;
-    const bool is_crowd = std::popcount(senders()) > kHandful;
-    if (turn == turn_ && is_crowd && bytes_ < kFullBytes)
-      return (turn + 1) * interval_us_ - lead_us_ - now_us;
-    turn_ = turn;
+    if (const std::uint64_t us = wait_us(now_us); us > 0 && bytes_ < kFullBytes) return us;
+    turn_ = (now_us + lead_us_) / interval_us_;
     forget(now_us / kHalfSecondUs);
     return bytes_ = 0;
+  }
+  /// The time and the bytes up to which release() would hold any further work. A shell need not wake
+  /// this stage for that.
+  struct Gathering {
+    std::uint64_t us = 0;
+    std::size_t bytes = 0;
+  };
+  /// Returns nullopt if the stage has had no work for a second.
+  std::optional<Gathering> gathering(std::uint64_t now_us) const {
+    if (interval_us_ == 0) return Gathering{};
+    if (now_us / kHalfSecondUs > half_ + 1) return std::nullopt;
+    return Gathering{wait_us(now_us), kFullBytes - std::min(bytes_, kFullBytes)};
   }
   /// Lets the work leave out of turn.
   void flush() { bytes_ = 0; }
@@ -69,6 +80,11 @@ class CommitInterval {
  private:
   static constexpr std::uint64_t kHalfSecondUs = 500'000;
 
+  std::uint64_t wait_us(std::uint64_t now_us) const {
+    const std::uint64_t turn = (now_us + lead_us_) / interval_us_;
+    const bool is_crowd = std::popcount(senders()) > kHandful;
+    return turn == turn_ && is_crowd ? (turn + 1) * interval_us_ - lead_us_ - now_us : 0;
+  }
   void forget(std::uint64_t half) {
     const std::uint64_t before = std::exchange(half_, half);
     if (half == before) return;

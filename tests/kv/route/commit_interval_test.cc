@@ -36,6 +36,19 @@ BOOST_AUTO_TEST_CASE(work_of_a_crowd_leaves_once_in_each_interval_and_at_once_af
   BOOST_TEST(wait_of(interval, 23'000) == 0U);
 }
 
+BOOST_AUTO_TEST_CASE(a_stage_gathers_exactly_what_it_would_hold) {
+  for (const std::uint64_t connections : {3, 100}) {
+    CommitInterval interval = of(connections);
+    for (const std::uint64_t after_us : {1000, 1500, 4999, 5000, 5001, 23'000}) {
+      const CommitInterval::Gathering gathering = interval.gathering(kStartUs + after_us).value();
+      CommitInterval filled = interval;
+      BOOST_TEST(wait_of(filled, after_us, gathering.bytes) == 0U);
+      BOOST_TEST(wait_of(interval, after_us) == gathering.us);
+    }
+    BOOST_TEST(!interval.gathering(kStartUs + 1'000'000));
+  }
+}
+
 BOOST_AUTO_TEST_CASE(a_forwarder_is_ahead_of_the_leader) {
   CommitInterval interval = of(100, CommitInterval::Stage::forwarder);
   wait_of(interval, 0);
