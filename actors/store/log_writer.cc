@@ -10,6 +10,7 @@
 #include "actors/process/clock.h"
 #include "actors/process/log.h"
 #include "actors/process/thread_name.h"
+#include "kv/store/group_commit.h"
 #include "kv/timing.h"
 
 namespace skald::actors {
@@ -22,55 +23,7 @@ constexpr std::chrono::seconds kMeasureEvery{1};
 constexpr std::chrono::microseconds kLookAtBacklogEvery{5000};
 constexpr std::uint64_t kEntriesAtOnce = 10'000;
 
-/// A log entry counts as the size of its command plus this overhead.
-constexpr std::size_t kEntryExtraBytes = 64;
-
-std::size_t weight(const store::WriteSet& set) {
-  std::size_t bytes = 0;
-  for (const store::ReplicaWrite& write : set.replicas) {
-    for (const store::LogEntry& entry : write.entries)
-      bytes += entry.data.size() + kEntryExtraBytes;
-  }
-  return bytes;
-}
-
-/// True if `more` simply continues where `write` ends, so that the two can be merged.
-bool continues(const store::ReplicaWrite& write, const store::ReplicaWrite& more) {
-  if (write.remove || more.remove || more.restart_at || more.meta) return false;
-  if (write.truncate_to && !more.entries.empty() && write.entries.empty()) return false;
-  if (more.entries.empty() || write.entries.empty()) return true;
-  return more.entries.front().index == write.entries.back().index + 1;
-}
-
-void append(store::ReplicaWrite& write, store::ReplicaWrite& more) {
-  write.entries.insert(write.entries.end(), std::make_move_iterator(more.entries.begin()),
-                       std::make_move_iterator(more.entries.end()));
-  if (more.truncate_to) write.truncate_to = more.truncate_to;
-  if (more.hard_state) write.hard_state = more.hard_state;
-}
-
 }  // namespace
-
-bool merge(store::WriteSet& set, store::WriteSet& more) {
-  const auto of = [&set](const store::ReplicaKey& who) {
-    return std::find_if(set.replicas.begin(), set.replicas.end(),
-                        [&](const store::ReplicaWrite& write) { return write.who == who; });
-  };
-  for (const store::ReplicaWrite& write : more.replicas) {
-    const auto there = of(write.who);
-    if (there != set.replicas.end() && !continues(*there, write)) return false;
-  }
-  for (store::ReplicaWrite& write : more.replicas) {
-    const auto there = of(write.who);
-    if (there == set.replicas.end()) {
-      set.replicas.push_back(std::move(write));
-    } else {
-      append(*there, write);
-    }
-  }
-  for (store::RecordWrite& write : more.records) set.records.push_back(std::move(write));
-  return true;
-}
 
 LogWriter::LogWriter(std::unique_ptr<store::LogStore> log, LogStats& stats,
                      std::function<host::DiskRoom()> disk_room)

@@ -112,8 +112,4 @@ class LogWriter {
   std::thread thread_;
 };
 
-/// Merges `more` into `set`. A WriteSet holds only one ReplicaWrite per replica, so this returns
-/// false if two writes to the same replica cannot be combined.
-bool merge(store::WriteSet& set, store::WriteSet& more);
-
 }  // namespace skald::actors
