@@ -13,9 +13,9 @@
 #include "actors/net/certificates.h"
 #include "actors/net/peer.h"
 #include "actors/net/transport.h"
-#include "actors/net/websocket_request.h"
 #include "config/networks.h"
 #include "config/options.h"
+#include "mqtt/websocket/handshake.h"
 
 namespace skald::actors::net {
 
@@ -55,7 +55,7 @@ class Listener {
 
   const config::Listener options_;
   const config::Networks proxies_;
-  const WebSocketRules rules_;
+  const websocket::Rules rules_;
   std::atomic<std::uint32_t> version_ = 0;  // counts use()
   mutable std::mutex mutex_;
   Certificates certificates_;  // guarded by mutex_

@@ -6,9 +6,9 @@ net_lib = static_library('skald_net',
         'client_tls.cc', 'encoded.cc', 'expiries.cc',
         'listener.cc', 'listeners.cc', 'listening_socket.cc', 'node_certificates.cc', 'peer.cc',
         'proxy_header.cc', 'proxy_layer.cc', 'tls_files.cc', 'tls_layer.cc',
-        'transport.cc', 'websocket_client.cc', 'websocket_layer.cc', 'websocket_request.cc'),
+        'transport.cc', 'websocket_client.cc', 'websocket_layer.cc'),
   log_sources,
   include_directories: root, implicit_include_directories: false,
-  dependencies: [config, openssl, wslay, spdlog, libevent])
+  dependencies: [config, websocket, openssl, wslay, spdlog, libevent])
 net = declare_dependency(link_with: net_lib,
-  dependencies: [config, openssl, wslay, spdlog, libevent])
+  dependencies: [config, websocket, openssl, wslay, spdlog, libevent])

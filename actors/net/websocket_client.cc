@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "actors/net/encoded.h"
-#include "actors/net/websocket_request.h"
 #include "config/base/assert.h"
+#include "mqtt/websocket/handshake.h"
 
 namespace skald::actors::net {
 namespace {
@@ -58,7 +58,9 @@ const wslay_event_callbacks WebSocketClient::kCallbacks{
     .on_msg_recv_callback = nullptr};
 
 WebSocketClient::WebSocketClient(Transport below, std::string_view host, std::string_view path)
-    : below_(std::move(below)), key_(random_key()), frames_(websocket_request(host, path, key_)) {
+    : below_(std::move(below)),
+      key_(random_key()),
+      frames_(websocket::client_request(host, path, key_)) {
   SKALD_ASSERT(wslay_event_context_client_init(&context_, &kCallbacks, this) == 0);
   wslay_event_config_set_no_buffering(context_, 1);
   send_frames();
@@ -85,10 +87,11 @@ void WebSocketClient::take_response() {
   const std::size_t before = response_.size();
   const std::size_t end = response_.append(input_).find(kHeadEnd);
   if (end == std::string::npos) {
-    if (response_.size() > kRequestMax) fail("does not speak HTTP");
+    if (response_.size() > websocket::kRequestMax) fail("does not speak HTTP");
     return;
   }
-  std::string fault = fault_of_response(std::exchange(response_, {}).substr(0, end), key_);
+  std::string fault =
+      websocket::fault_of_response(std::exchange(response_, {}).substr(0, end), key_);
   if (!fault.empty()) return fail(std::move(fault));
   input_.remove_prefix(end + kHeadEnd.size() - before);
   is_ready_ = true;

@@ -50,7 +50,7 @@ void append_close(std::string& frames, std::uint16_t code) {
 
 }  // namespace
 
-WebSocketLayer::WebSocketLayer(Transport below, const WebSocketRules& rules)
+WebSocketLayer::WebSocketLayer(Transport below, const websocket::Rules& rules)
     : below_(std::move(below)), rules_(rules) {}
 
 WebSocketLayer::~WebSocketLayer() {
@@ -89,10 +89,10 @@ Io WebSocketLayer::read(char* at, std::size_t size) {
 void WebSocketLayer::take_request() {
   const std::size_t before = partial_.size();
   partial_ += input_;
-  const WebSocketAnswer answer = answer_request(partial_, rules_);
-  if (answer.status == WebSocketAnswer::Status::incomplete) return;
+  const websocket::Answer answer = websocket::answer_request(partial_, rules_);
+  if (answer.status == websocket::Answer::Status::incomplete) return;
   frame_space().frames += answer.text;
-  if (answer.status == WebSocketAnswer::Status::refused) {
+  if (answer.status == websocket::Answer::Status::refused) {
     phase_ = Phase::closed;
     end_ = Io::Status::failed;
     if (!answer.plain_http) failure_ = answer.why;

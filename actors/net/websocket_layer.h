@@ -11,14 +11,14 @@
 #include <string_view>
 
 #include "actors/net/transport.h"
-#include "actors/net/websocket_request.h"
+#include "mqtt/websocket/handshake.h"
 
 namespace skald::actors::net {
 
 class WebSocketLayer final : public Layer {
  public:
   /// `rules` outlives the connection.
-  WebSocketLayer(Transport below, const WebSocketRules& rules);
+  WebSocketLayer(Transport below, const websocket::Rules& rules);
   ~WebSocketLayer() override;
   WebSocketLayer(const WebSocketLayer&) = delete;
   WebSocketLayer& operator=(const WebSocketLayer&) = delete;
@@ -43,14 +43,14 @@ class WebSocketLayer final : public Layer {
   void close(std::uint16_t code, const char* why);
 
   Transport below_;
-  const WebSocketRules& rules_;
+  const websocket::Rules& rules_;
   wslay_frame_context_ptr context_ = nullptr;
   std::string_view input_;        // input not yet given to wslay; valid only within read()
   std::uint64_t frame_left_ = 0;  // payload bytes of the current frame that are still to come
   std::size_t undecoded_ = 0;     // bytes that wslay has buffered but not yet decoded
   Phase phase_ = Phase::request;
   bool relayed_ = false;       // the request came through an HTTP proxy
-  bool foreign_page_ = false;  // see WebSocketAnswer::foreign_page
+  bool foreign_page_ = false;  // see websocket::Answer::foreign_page
   bool in_message_ = false;    // the last data frame was not the final one of its message
   // `done` while the connection is open. Once it is `ended` or `failed`, every read() returns it.
   Io::Status end_ = Io::Status::done;

@@ -52,8 +52,8 @@ void Pushes::take_frames(Channel channel, std::size_t max_bytes) {
     queue_.take(channel, std::min(room, max_bytes), pieces_);
 }
 
-/// Writes the call of pieces_, if there are any, and the answers that go with it. Returns false if a
-/// rest waits for the RPC thread.
+/// Writes the call of pieces_, if there are any, and the answers that go with it. Returns false if
+/// a rest waits for the RPC thread.
 bool Pushes::write(Channel channel, bool are_answers_due) {
   Link& to = link(channel);
   if (to.network == nullptr) return true;

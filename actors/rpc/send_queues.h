@@ -50,8 +50,8 @@ class SendQueues {
   /// Returns the node's SendQueue, creating it if necessary. Returns null if there are too many
   /// nodes, or if forget() was called for this node.
   std::shared_ptr<SendQueue> make(NodeId node);
-  /// Passes frames to the port's listener, or drops them if there is none. Only a listener that polls
-  /// collect() is spared a wake for those that are not urgent.
+  /// Passes frames to the port's listener, or drops them if there is none. Only a listener that
+  /// polls collect() is spared a wake for those that are not urgent.
   void deliver(NodeId from, Port port, std::vector<std::string> frames,
                gossip::Urgency urgency = gossip::Urgency::now);
   /// Updates the queue and notifies all listeners.

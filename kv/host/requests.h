@@ -77,8 +77,8 @@ class Requests {
   /// Sends the replies, and the requests for other nodes if their turn has come. Asks for another
   /// round if requests are left.
   void flush(Ready& ready, std::uint64_t wall_us);
-  /// How long further requests would only wait here. The first one in a second for the other kind of
-  /// leader, local or remote, may then wait as long.
+  /// How long further requests would only wait here. The first one in a second for the other kind
+  /// of leader, local or remote, may then wait as long.
   route::CommitInterval::Gathering gathering(std::uint64_t wall_us) const;
 
   /// True if there are open requests, and none of them was promised a sync.

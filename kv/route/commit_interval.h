@@ -62,8 +62,8 @@ class CommitInterval {
     forget(now_us / kHalfSecondUs);
     return bytes_ = 0;
   }
-  /// The time and the bytes up to which release() would hold any further work. A shell need not wake
-  /// this stage for that.
+  /// The time and the bytes up to which release() would hold any further work. A shell need not
+  /// wake this stage for that.
   struct Gathering {
     std::uint64_t us = 0;
     std::size_t bytes = 0;

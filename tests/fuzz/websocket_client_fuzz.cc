@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "actors/net/websocket_client.h"
-#include "actors/net/websocket_request.h"
+#include "mqtt/websocket/handshake.h"
 #include "tests/fuzz/fault.h"
 
 namespace skald::actors::net {
@@ -34,7 +34,7 @@ std::string receive(bool is_accepted, std::string stream, std::size_t chunk) {
   if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, both) != 0) fuzz::fault("no sockets");
   Transport transport(both[0], std::make_unique<WebSocketClient>(Transport(both[0]), "h", "/mqtt"));
   const std::string request = all_from(both[1]);
-  if (is_accepted) stream.insert(0, answer_request(request, {}).text);
+  if (is_accepted) stream.insert(0, websocket::answer_request(request, {}).text);
   std::string payload;
   std::vector<char> buffer(chunk);  // of exactly this size, so that the sanitizer sees an overrun
   bool is_over = false;

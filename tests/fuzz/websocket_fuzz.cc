@@ -56,7 +56,7 @@ bool is_readable(int socket) {
 Outcome serve(std::string_view stream, std::size_t chunk, std::size_t at_once) {
   int both[2];
   if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, both) != 0) fuzz::fault("no sockets");
-  const WebSocketRules rules;
+  const websocket::Rules rules;
   Transport transport(both[0], std::make_unique<WebSocketLayer>(Transport(both[0]), rules));
   Outcome outcome;
   std::size_t answered = 0;

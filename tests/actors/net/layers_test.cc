@@ -209,7 +209,7 @@ std::string frame(unsigned char first, std::string payload) {
 }
 
 struct Upgraded {
-  WebSocketRules rules;
+  websocket::Rules rules;
   Sockets sockets;
   Transport server{sockets.server,
                    std::make_unique<WebSocketLayer>(Transport(sockets.server), rules)};

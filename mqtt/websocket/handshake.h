@@ -8,10 +8,10 @@
 #include <string>
 #include <string_view>
 
-namespace skald::actors::net {
+namespace skald::websocket {
 
 /// A listener's requirements on the HTTP request.
-struct WebSocketRules {
+struct Rules {
   std::string path;            // the required URL path; empty: any
   std::string origins;         // allowed browser origins, separated by spaces; empty: any
   bool forwarded_for = false;  // the listener's proxies set X-Forwarded-For
@@ -20,7 +20,7 @@ struct WebSocketRules {
 /// Maximum size of a request in bytes. It leaves room for the cookies that browsers add.
 inline constexpr std::size_t kRequestMax = 16 * 1024;
 
-struct WebSocketAnswer {
+struct Answer {
   enum class Status : std::uint8_t { incomplete, accepted, refused };
   Status status = Status::incomplete;
   std::size_t size = 0;       // length of the request; frames follow it
@@ -40,12 +40,12 @@ struct WebSocketAnswer {
 
 /// Parses the HTTP request at the start of `bytes`, and builds the response. Other data may follow
 /// the request.
-WebSocketAnswer answer_request(std::string_view bytes, const WebSocketRules& rules);
+Answer answer_request(std::string_view bytes, const Rules& rules);
 
 /// A client's request (RFC 6455, 4.1). `key` is 16 random bytes in Base64.
-std::string websocket_request(std::string_view host, std::string_view path, std::string_view key);
+std::string client_request(std::string_view host, std::string_view path, std::string_view key);
 /// Why the response to that request opens no WebSocket for MQTT; empty if it does. `head` is the
 /// response up to its empty line.
 std::string fault_of_response(std::string_view head, const std::string& key);
 
-}  // namespace skald::actors::net
+}  // namespace skald::websocket

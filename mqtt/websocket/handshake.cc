@@ -1,4 +1,4 @@
-#include "actors/net/websocket_request.h"
+#include "mqtt/websocket/handshake.h"
 
 #include <openssl/evp.h>
 
@@ -8,7 +8,7 @@
 #include "config/base/text.h"
 #include "config/url.h"
 
-namespace skald::actors::net {
+namespace skald::websocket {
 
 namespace {
 
@@ -100,9 +100,9 @@ bool is_local_origin(std::string_view origin) {
   return address ? address->is_loopback() : equal_ignoring_case(host, "localhost");
 }
 
-WebSocketAnswer refuse(const char* status, const char* why, const char* header = "") {
+Answer refuse(const char* status, const char* why, const char* header = "") {
   const std::string body = std::string(why) + "\n";
-  return {.status = WebSocketAnswer::Status::refused,
+  return {.status = Answer::Status::refused,
           .size = 0,
           .text = std::string("HTTP/1.1 ") + status + "\r\n" + header +
                   "Connection: close\r\nContent-Type: text/plain\r\nContent-Length: " +
@@ -123,7 +123,7 @@ std::string subprotocol(std::string_view headers) {
 
 /// Validates a complete request and builds the response. `head` holds the request line and the
 /// headers, without the final empty line.
-WebSocketAnswer answer_head(std::string_view head, const WebSocketRules& rules) {
+Answer answer_head(std::string_view head, const Rules& rules) {
   std::string_view headers = head;
   std::string_view line = take_until(headers, "\r\n");
   const std::string_view method = take_until(line, " ");
@@ -151,7 +151,7 @@ WebSocketAnswer answer_head(std::string_view head, const WebSocketRules& rules) 
   if (!rules.origins.empty() && !origin.empty() && !is_listed(rules.origins, origin)) {
     return refuse("403 Forbidden", "WebSocket origin not allowed");
   }
-  return {.status = WebSocketAnswer::Status::accepted,
+  return {.status = Answer::Status::accepted,
           .size = head.size() + kHeadEnd.size(),
           .text =
               "HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\n"
@@ -164,7 +164,7 @@ WebSocketAnswer answer_head(std::string_view head, const WebSocketRules& rules) 
 
 }  // namespace
 
-WebSocketAnswer answer_request(std::string_view bytes, const WebSocketRules& rules) {
+Answer answer_request(std::string_view bytes, const Rules& rules) {
   // HTTP methods begin with a capital letter. Clients of plain MQTT or TLS are refused at once,
   // because they would never complete a request.
   if (!bytes.empty() && (bytes.front() < 'A' || bytes.front() > 'Z')) {
@@ -173,11 +173,11 @@ WebSocketAnswer answer_request(std::string_view bytes, const WebSocketRules& rul
   const std::size_t end = bytes.substr(0, kRequestMax).find(kHeadEnd);
   if (end == std::string_view::npos) {
     return bytes.size() < kRequestMax
-               ? WebSocketAnswer{}
+               ? Answer{}
                : refuse("431 Request Header Fields Too Large", "WebSocket request too long");
   }
   const std::string_view head = bytes.substr(0, end);
-  WebSocketAnswer answer = answer_head(head, rules);
+  Answer answer = answer_head(head, rules);
   // Plain HTTP requests are not logged. A request with only one of these headers does not count as
   // plain, because operators should see it: a misconfigured proxy drops Upgrade but keeps
   // Sec-WebSocket-Key.
@@ -185,7 +185,7 @@ WebSocketAnswer answer_request(std::string_view bytes, const WebSocketRules& rul
   return answer;
 }
 
-std::string websocket_request(std::string_view host, std::string_view path, std::string_view key) {
+std::string client_request(std::string_view host, std::string_view path, std::string_view key) {
   return std::string("GET ")
       .append(path)
       .append(" HTTP/1.1\r\nHost: ")
@@ -209,4 +209,4 @@ std::string fault_of_response(std::string_view head, const std::string& key) {
   return is_valid ? "" : "sends a malformed WebSocket handshake";
 }
 
-}  // namespace skald::actors::net
+}  // namespace skald::websocket

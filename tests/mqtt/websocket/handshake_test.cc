@@ -1,13 +1,13 @@
 // Tests which WebSocket upgrade requests are accepted, and which are refused.
-#include "actors/net/websocket_request.h"
+#include "mqtt/websocket/handshake.h"
 
 #include <boost/test/unit_test.hpp>
 #include <string>
 
-namespace skald::actors::net::websocket_request_test {
+namespace skald::websocket::handshake_test {
 namespace {
 
-using Status = WebSocketAnswer::Status;
+using Status = Answer::Status;
 
 /// The example request of RFC 6455 section 1.3, adapted for MQTT.
 const std::string kRequest =
@@ -23,16 +23,16 @@ std::string changed(const std::string& from, const std::string& to) {
   return request.replace(at, from.size(), to);
 }
 
-std::string outcome(const std::string& request, const WebSocketRules& rules = {}) {
-  const WebSocketAnswer answer = answer_request(request, rules);
+std::string outcome(const std::string& request, const Rules& rules = {}) {
+  const Answer answer = answer_request(request, rules);
   if (answer.status == Status::incomplete) return "incomplete";
   return answer.text.substr(0, answer.text.find("\r\n")).substr(9);
 }
 
-BOOST_AUTO_TEST_SUITE(websocket_request)
+BOOST_AUTO_TEST_SUITE(handshake)
 
 BOOST_AUTO_TEST_CASE(accepts) {
-  const WebSocketAnswer answer = answer_request(kRequest + "frames", {});
+  const Answer answer = answer_request(kRequest + "frames", {});
   BOOST_TEST((answer.status == Status::accepted));
   BOOST_TEST(answer.size == kRequest.size());
   BOOST_TEST(answer.text ==
@@ -111,4 +111,4 @@ BOOST_AUTO_TEST_CASE(forwarded_for_the_last_proxy) {
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace
-}  // namespace skald::actors::net::websocket_request_test
+}  // namespace skald::websocket::handshake_test

@@ -1,0 +1,2 @@
+test('websocket', executable('websocket_test', 'handshake_test.cc',
+  include_directories: root, dependencies: [websocket, boost_test]))
