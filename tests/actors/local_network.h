@@ -68,7 +68,9 @@ class LocalNetwork final : public Network {
     return local_switch_.deliver({self_, to, port, std::move(frame)});
   }
 
-  bool send_soon(NodeId to, Port port, std::string frame) override {
+  bool queue(NodeId to, Channel channel, Port port, std::string frame,
+             gossip::Urgency urgency) override {
+    if (urgency != gossip::Urgency::tick) return send(to, channel, port, std::move(frame));
     const std::lock_guard lock(local_switch_.mutex_);
     if (!local_switch_.holds_) return local_switch_.deliver({self_, to, port, std::move(frame)});
     local_switch_.held_.push_back({self_, to, port, std::move(frame)});
