@@ -51,6 +51,7 @@ class DiskLogStore final : public LogStore {
   Result<std::vector<LogEntry>> entries(const ReplicaKey& who, std::uint64_t from, std::uint64_t to,
                                         std::uint64_t max_bytes) override;
   Status note_idle() override {
+    builder_.shrink();
     if (Status s = status(); !s) return s;
     return sync_note();
   }

@@ -3,6 +3,7 @@
 #include <leveldb/write_batch.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "config/base/assert.h"
 #include "config/base/reuse.h"
@@ -23,10 +24,18 @@ leveldb::WriteBatch& CommitBuilder::finish(std::uint64_t sequence) {
 }
 
 void CommitBuilder::clear() {
-  if (batch_->ApproximateSize() > kReusedBytes) batch_ = std::make_unique<leveldb::WriteBatch>();
+  constexpr std::size_t kBusyBytes = 1 << 20;
+  largest_bytes_ = std::max(largest_bytes_, batch_->ApproximateSize());
+  if (largest_bytes_ > kBusyBytes) shrink();
   batch_->Clear();
   changed_graves_.clear();
-  reuse(changed_, entries_, deleted_, value_);
+  reuse(changed_, entries_, deleted_);
+}
+
+void CommitBuilder::shrink() {
+  if (std::exchange(largest_bytes_, 0) > kReusedBytes)
+    batch_ = std::make_unique<leveldb::WriteBatch>();
+  reuse(value_);
 }
 
 /// The reference is valid until `changed_` changes.

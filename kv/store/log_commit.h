@@ -48,8 +48,11 @@ class CommitBuilder {
   void delete_garbage(std::uint64_t budget);
   /// Adds the commit's sequence number to the batch, and returns the batch.
   leveldb::WriteBatch& finish(std::uint64_t sequence);
-  /// Begins the next commit.
+  /// Begins the next commit. The buffers stay unless they are very large, because regrowing them
+  /// copies each entry of a busy log several times.
   void clear();
+  /// Frees the buffers. Call it between commits, when the log is idle.
+  void shrink();
 
   /// The replicas that this commit changes; nullopt marks a removed replica.
   const FlatMap<ReplicaKey, std::optional<StoredLog>>& changed() const { return changed_; }
@@ -73,6 +76,7 @@ class CommitBuilder {
   Graves changed_graves_;
   std::uint64_t entries_ = 0;
   std::uint64_t deleted_ = 0;
+  std::size_t largest_bytes_ = 0;  // of `batch_`, since the last shrink()
   // Buffers for one record.
   std::string key_;
   std::string value_;
