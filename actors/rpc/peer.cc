@@ -10,6 +10,7 @@
 #include "actors/process/clock.h"
 #include "actors/process/log.h"
 #include "actors/rpc/hello_codec.h"
+#include "actors/rpc/push_codec.h"
 #include "actors/rpc/rpc_messages.h"
 #include "kv/timing.h"
 
