@@ -11,7 +11,8 @@
 #include <cstdlib>
 #include <new>
 
-extern "C" void* tc_new(std::size_t bytes);  // of the program's tcmalloc
+// From the tcmalloc of the program. The helper that starts a node has none, and never calls this.
+extern "C" [[gnu::weak]] void* tc_new(std::size_t bytes);
 
 namespace {
 
