@@ -10,6 +10,8 @@
 // Budget (budget.h) instead. Does no I/O, and is not thread safe. A change takes logarithmic time.
 #pragma once
 
+#include <absl/container/flat_hash_map.h>
+
 #include <cstddef>
 #include <cstdint>
 #include <initializer_list>
@@ -19,6 +21,7 @@
 #include <string>
 #include <string_view>
 #include <tuple>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -35,6 +38,7 @@ inline constexpr std::size_t kHolderBytes = 128;
 
 template <class Key, class Item>
 class FairPool {
+  static constexpr bool kHasTextKeys = std::is_same_v<Key, std::string>;
   struct Owner;
   struct Holder {
     Owner* owner = nullptr;
@@ -63,14 +67,21 @@ class FairPool {
     for (const std::string_view name : owners) owner = &member_of(*owner, name);
     auto& [own_key, entry] = *entries_.try_emplace(std::move(key)).first;
     entry.key = &own_key;
+    if constexpr (kHasTextKeys) by_text_.emplace(own_key, &entry);
     entry.item = std::move(item);
     if (entry.owner != owner) {
       if (entry.owner != nullptr) detach(entry);
       attach(entry, *owner);
     }
-    charge(entry, size);
-    if (gives_way_ == GivesWay::oldest) move_back(entry);
-    return shrink(capacity_);
+    return settle(entry, size);
+  }
+  /// A faster put() for an entry that is there and keeps its owners: `change(item)` changes it in
+  /// place, and returns its size. Drops what gives way. Returns false if there is no such entry.
+  bool renew(const std::string& key, const auto& change) requires kHasTextKeys {
+    const auto found = by_text_.find(key);
+    if (found == by_text_.end()) return false;
+    settle(*found->second, change(found->second->item));
+    return true;
   }
   /// Both return the items that have given way. shrink() leaves the capacity as it is.
   std::vector<Item> resize(std::size_t capacity) { return shrink(capacity_ = capacity); }
@@ -108,6 +119,7 @@ class FairPool {
     const auto found = entries_.find(key);
     if (found == entries_.end()) return std::nullopt;
     detach(found->second);
+    if constexpr (kHasTextKeys) by_text_.erase(found->first);
     return std::move(entries_.extract(found).mapped().item);
   }
   /// Removes the oldest entry of the owner whose turn it is; owners take turns at each level. An
@@ -160,6 +172,11 @@ class FairPool {
     for (Holder* one = &entry; one->owner != nullptr; one = one->owner)
       one->owner->members.splice(one->owner->members.end(), one->owner->members, one->place);
   }
+  std::vector<Item> settle(Entry& entry, std::size_t size) {
+    charge(entry, size);
+    if (gives_way_ == GivesWay::oldest) move_back(entry);
+    return shrink(capacity_);
+  }
   Owner& member_of(Owner& owner, std::string_view name) {
     const auto known = owners_.find(std::tuple(owner.number, name));
     if (known != owners_.end()) return known->second;
@@ -206,6 +223,7 @@ class FairPool {
   std::uint64_t last_number_ = 0;
   Owner root_;
   std::map<Key, Entry, std::less<>> entries_;
+  absl::flat_hash_map<absl::string_view, Entry*> by_text_;  // all entries, if kHasTextKeys
   std::map<Name, Owner, std::less<>> owners_;
   std::map<Rank, Holder*> large_;  // the holders above modest_
 };

@@ -10,6 +10,9 @@ namespace skald::broker {
 
 namespace {
 
+/// A payload reuses the memory of the one before it, unless more than this would be left over.
+constexpr std::size_t kSpareBytesMax = 16;
+
 std::size_t memory_of(const LastValues::Value& one) {
   const auth::Identity* who = one.publisher.get();
   return 3 * (tenant::kHolderBytes + one.client_id.size()) + sizeof one + 2 * one.topic.size() +
@@ -31,18 +34,21 @@ void LastValues::keep(std::string_view tenant, std::string_view client_id, std::
                       const auth::IdentityRef& publisher) {
   if (std::max(topic.size(), client_id.size()) > Sampler::kTextMax) return;
   if (topic.starts_with('$')) payload = {};
+  const auto take_sample = [&](Value& value) {
+    value.payload = payload.size() > kPayloadMax ? whole_characters(payload, kPayloadMax) : payload;
+    if (value.payload.capacity() > value.payload.size() + kSpareBytesMax)
+      value.payload.shrink_to_fit();
+    value.bytes = payload.size();
+    value.at_ms = now_ms;
+    ++value.count;
+    value.publisher = publisher && !publisher->given ? publisher : nullptr;
+    value.number = ++last_number_;
+    return memory_of(value);
+  };
   std::string key = key_of(tenant, topic, client_id);
-  const Value* const known = pool_.find(key);
-  Value value{
-      std::string(topic),
-      std::string(client_id),
-      std::string(payload.size() > kPayloadMax ? whole_characters(payload, kPayloadMax) : payload),
-      payload.size(),
-      now_ms,
-      known ? known->count + 1 : 1,
-      publisher && !publisher->given ? publisher : nullptr,
-      ++last_number_};
-  const std::size_t bytes = memory_of(value);
+  if (pool_.renew(key, take_sample)) return;
+  Value value{std::string(topic), std::string(client_id), {}, 0, 0, 0};
+  const std::size_t bytes = take_sample(value);
   pool_.put(std::move(key), {tenant, client_id}, std::move(value), bytes);
 }
 

@@ -44,6 +44,15 @@ BOOST_AUTO_TEST_CASE(an_entry_moves_to_its_new_owner_and_an_owner_can_leave) {
   BOOST_TEST((pool.held() == 5 && *pool.find("aa1") == "moved" && !pool.find("ab1")));
 }
 
+BOOST_AUTO_TEST_CASE(a_renewed_entry_is_the_youngest_and_has_its_new_size) {
+  Pool pool(GivesWay::oldest, 10, 10);
+  const auto grow = [](std::string& item) { return (item += "+").size(); };
+  for (const char* key : {"aa1", "ab1", "ac1"}) put(pool, key, 3);
+  BOOST_TEST((pool.renew("aa1", grow) && pool.held() == 10));
+  BOOST_TEST((pool.renew("aa1", grow) && pool.held() == 8 && *pool.find("aa1") == "aa1++"));
+  BOOST_TEST(!pool.renew("ab1", grow));
+}
+
 BOOST_AUTO_TEST_CASE(owners_take_turns_at_each_level) {
   Pool pool(GivesWay::newest, 30);
   for (const char* key : {"aa1", "aa2", "aa3", "ab1", "ba1", "ba2", "ca1"}) put(pool, key);
