@@ -247,6 +247,9 @@ class Range {
   void rebuild_finish();
 
   bool has_entries() const { return !committed_.empty() && !rebuilding_ && !installing_; }
+  /// True if it has something to rebuild or to apply, now or after a wait. Only the constructor,
+  /// written() and ready() make it true.
+  bool is_unfinished() const { return rebuilding_ || !committed_.empty(); }
   /// Applies committed entries, roughly `bytes_max` of them. `result` must be clear. Its batch
   /// must go into the data store before anything else of this range.
   void apply(std::size_t bytes_max, ApplyResult& result);

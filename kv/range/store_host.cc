@@ -19,6 +19,13 @@ void StoreHost::touch(RangeId range) {
   if (at == touched_.end() || *at != range) touched_.insert(at, range);
 }
 
+void StoreHost::note_unfinished(RangeId id, const Range& range) {
+  const auto at = std::ranges::lower_bound(unfinished_, id);
+  const bool is_listed = at != unfinished_.end() && *at == id;
+  if (is_listed == range.is_unfinished()) return;
+  is_listed ? unfinished_.erase(at) : unfinished_.insert(at, id);
+}
+
 Range& StoreHost::add(RangeStart start) {
   const RangeId id = start.key.range;
   std::unique_ptr<Machine> machine = start.state ? options_.make_machine() : nullptr;
@@ -27,6 +34,7 @@ Range& StoreHost::add(RangeStart start) {
   place =
       std::make_shared<Range>(options_.range, std::move(start), std::move(machine), random_.fork());
   touch(id);
+  note_unfinished(id, *place);
   return *place;
 }
 
@@ -137,6 +145,7 @@ void StoreHost::logged(const Issued& issued) {
   if (!issued.destroyed) {
     if (slot->second.dying) return;
     if (issued.write_number != 0) range.written(issued.write_number);
+    note_unfinished(issued.range, range);
     return touch(issued.range);
   }
   if (range.initialised()) {
@@ -155,6 +164,7 @@ void StoreHost::logged(const Issued& issued) {
   }
   ++counters_.destroyed;
   ranges_.erase(issued.range);
+  std::erase(unfinished_, issued.range);
   slots_.erase(slot);
 }
 
@@ -227,8 +237,8 @@ void StoreHost::snapshot_finished(RangeId id, ReplicaId to, raft::Index index, b
 
 std::vector<RangeId> StoreHost::to_rebuild() const {
   std::vector<RangeId> all;
-  for (const auto& [id, range] : ranges_) {
-    if (range->needs_rebuild() && !slots_.at(id).dying) all.push_back(id);
+  for (const RangeId id : unfinished_) {
+    if (ranges_.at(id)->needs_rebuild() && !slots_.at(id).dying) all.push_back(id);
   }
   return all;
 }
@@ -236,8 +246,9 @@ std::vector<RangeId> StoreHost::to_rebuild() const {
 std::vector<RangeId> StoreHost::to_apply(std::vector<RangeId> spare) const {
   std::vector<RangeId> all = std::move(spare);
   all.clear();
-  for (const auto& [id, range] : ranges_) {
-    if (range->has_entries() && !slots_.at(id).dying && !range->halted()) all.push_back(id);
+  for (const RangeId id : unfinished_) {
+    const Range& range = *ranges_.at(id);
+    if (range.has_entries() && !slots_.at(id).dying && !range.halted()) all.push_back(id);
   }
   return all;
 }
@@ -247,6 +258,7 @@ store::DataBatch& StoreHost::apply(RangeId id, std::size_t bytes_max,
   Range& range = *ranges_.at(id);
   applied_.clear();
   range.apply(bytes_max, applied_);
+  note_unfinished(id, range);
   touch(id);
   if (applied_.split) split(range, std::move(*applied_.split), applied_.batch, allocate);
   return applied_.batch;
@@ -333,6 +345,7 @@ void StoreHost::take(RangeId id, HostReady& ready) {
   Range& range = *ranges_.at(id);
   const Slot& slot = slots_.at(id);
   RangeReady& from = range.ready();
+  note_unfinished(id, range);
   if (!slot.dying) take(range, slot.instance, from, ready);
   from.clear();
 }

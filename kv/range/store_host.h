@@ -262,6 +262,7 @@ class StoreHost {
   static raft::MemoryLog log_of(const HostStart::Log& found);
   raft::Index replay_floor(const store::ReplicaKey& key) const;
   void touch(RangeId range);
+  void note_unfinished(RangeId id, const Range& range);
   void address(RangeId range, Input input);
   bool can_ask(RangeId range, std::uint64_t request);
   void post(StoreId to, bool control, Body body);
@@ -306,6 +307,7 @@ class StoreHost {
   std::vector<Inputs> spare_inputs_;  ///< empty, for their memory
   std::vector<RangeId> touched_;      ///< sorted; ranges that may have output
   std::vector<RangeId> taking_;       ///< the former touched_, during take_ready()
+  std::vector<RangeId> unfinished_;   ///< sorted; includes each range that is_unfinished()
   FlatMap<std::pair<StoreId, bool>, Packet> outbox_;
   HostReady pending_;
   ApplyResult applied_;
