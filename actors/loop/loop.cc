@@ -15,6 +15,11 @@ namespace {
 thread_local const Loop* current_loop = nullptr;
 thread_local const Loop* deferred_loop = nullptr;  // that of the thread's Deferral
 
+Loop* loop_of(const caf::actor& actor) {
+  auto* const pinned = dynamic_cast<Pinned*>(caf::actor_cast<caf::abstract_actor*>(actor));
+  return pinned == nullptr ? nullptr : &pinned->loop();
+}
+
 }  // namespace
 
 Loop::Loop(caf::actor_system& system, std::uint16_t index, std::string name)
@@ -65,20 +70,29 @@ void Loop::gather_for(std::uint64_t us, std::size_t bytes) {
   gathers_until_us_.store(us == 0 ? 0 : Clock::monotonic_us() + us, std::memory_order_relaxed);
 }
 
+void Loop::gather_syncs(bool gathers) {
+  if (gathers_syncs_ != gathers && gathers_syncs_.exchange(gathers)) take_remote_jobs();
+}
+
 Loop::Deferral::Deferral(const caf::actor& to, std::size_t bytes) {
-  auto* const pinned = dynamic_cast<Pinned*>(caf::actor_cast<caf::abstract_actor*>(to));
-  if (pinned == nullptr) return;
-  Loop& loop = pinned->loop();
-  const std::uint64_t now_us = Clock::monotonic_us(), until_us = loop.gathers_until_us_;
-  if (now_us >= until_us || (loop.gathers_bytes_ -= static_cast<std::int64_t>(bytes)) <= 0) return;
-  deferred_loop = loop_ = &loop;
+  Loop* const loop = loop_of(to);
+  if (loop == nullptr) return;
+  const std::uint64_t now_us = Clock::monotonic_us(), until_us = loop->gathers_until_us_;
+  if (now_us >= until_us || (loop->gathers_bytes_ -= static_cast<std::int64_t>(bytes)) <= 0) return;
+  deferred_loop = loop_ = loop;
   for_us_ = until_us - now_us;
 }
 
-/// The alarm is set last, so that it cannot ring before the job is there.
+Loop::Deferral::Deferral(const caf::actor& to) { deferred_loop = loop_ = loop_of(to); }
+
+/// The job is there by now, so the end of the gathering cannot miss it.
 Loop::Deferral::~Deferral() {
   deferred_loop = nullptr;
-  if (loop_ != nullptr) loop_->wake_within(for_us_);
+  if (for_us_ != 0) {
+    loop_->wake_within(for_us_);
+  } else if (loop_ != nullptr && !loop_->gathers_syncs_) {
+    loop_->remote_jobs_.hurry();
+  }
 }
 
 /// CAF schedules an actor only for its first message. If that was deferred, a second one has to

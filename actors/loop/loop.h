@@ -56,20 +56,24 @@ class Loop final : public caf::execution_unit {
   /// they have less than `bytes` together. See Deferral.
   void gather_for(std::uint64_t us, std::size_t bytes);
 
-  /// While it lives, its thread sends requests of `bytes` to an actor of the loop. If the loop
-  /// gathers requests, they do not wake it: they are handled when the gathering ends, or with the
-  /// actor's next other message.
+  /// Announces whether the Client can do without the results of syncs. Call it on the loop's thread.
+  void gather_syncs(bool gathers);
+
+  /// While it lives, its thread sends something that a loop may be gathering. That then does not
+  /// wake the loop: it is handled when the gathering ends, or with the actor's next other message.
   class Deferral {
    public:
-    /// `to` may be any actor; only a Pinned one can gather.
+    /// For requests of `bytes`. `to` may be any actor; only a Pinned one can gather.
     Deferral(const caf::actor& to, std::size_t bytes);
+    /// For the result of a sync.
+    explicit Deferral(const caf::actor& to);
     ~Deferral();
     Deferral(const Deferral&) = delete;
     Deferral& operator=(const Deferral&) = delete;
 
    private:
-    Loop* loop_ = nullptr;  // null if the requests are not deferred
-    std::uint64_t for_us_ = 0;
+    Loop* loop_ = nullptr;      // null if nothing is deferred
+    std::uint64_t for_us_ = 0;  // 0 for a sync
   };
   /// Pinned calls it after each message. Thread-safe.
   void enqueued(std::atomic<bool>& has_deferred);
@@ -118,6 +122,7 @@ class Loop final : public caf::execution_unit {
   std::unique_ptr<Alarm> alarm_;
   std::atomic<std::uint64_t> gathers_until_us_ = 0;  // by Clock::monotonic_us()
   std::atomic<std::int64_t> gathers_bytes_ = 0;
+  std::atomic<bool> gathers_syncs_ = false;
   Client* client_ = nullptr;
   std::deque<caf::resumable*> jobs_;         // used only on the loop's thread
   std::deque<std::function<void()>> steps_;  // likewise

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "actors/loop/envelope.h"
+#include "actors/loop/loop.h"
 #include "actors/messages/store.h"
 #include "actors/process/allocator.h"
 #include "actors/process/clock.h"
@@ -214,6 +215,7 @@ void LogWriter::finish(const std::deque<Job>& done) {
   for (const Job& job : done) {
     if (job.read) return job.read();  // reads are never batched with other jobs
     stats_.waiting.fetch_sub(1, std::memory_order_relaxed);
+    const Loop::Deferral deferral(job.who);
     send_to(job.who, LogSynced{job.commit});
   }
 }

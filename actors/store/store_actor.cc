@@ -224,6 +224,7 @@ void StoreActor::on_round() noexcept {
   // Before the replies leave, because they may prompt the next requests.
   const auto gathering = store_.requests().gathering(node_.clock.now_us());
   loop().gather_for(gathering.us, gathering.bytes);
+  loop().gather_syncs(store_.awaits_follower_first());
   carry_out();
 }
 

@@ -184,6 +184,7 @@ void Store::scrub() {
 }
 
 void Store::tick() {
+  awaits_follower_first_ = false;  // or a silent follower would make the disk seem slow
   watch_health();
   continue_hand_over();
   if (!host_) {
@@ -373,6 +374,7 @@ void Store::hear(NodeId from, wire::StoreFrame frame) {
       idle_.heard(*packet);
     } else {
       wake();
+      awaits_follower_first_ = false;
       if (!is_log_only()) snapshots_->hear(*packet);
       std::erase_if(packet->bodies, [this](const range::Body& body) { return !takes(body); });
     }
@@ -440,6 +442,7 @@ void Store::give_up_silent() {
 // -- the disks ------------------------------------------------------------------------------------
 
 void Store::logged(std::uint64_t commit) {
+  if (commit == unsynced_commit_) unsynced_commit_ = 0;
   if (!host_) return;
   host_->logged(commit);
   rewrite_.synced(commit);
@@ -575,6 +578,7 @@ bool Store::fail(const Status& status) {
   application_.on_failed();
   requests_.drop_all();
   lazy_ = {};
+  unsynced_commit_ = 0;
   return true;
 }
 
@@ -634,9 +638,13 @@ void Store::take(range::HostReady& from) {
     SKALD_ASSERT(ready_.log.empty());  // the shell has carried out the previous Ready
     ready_.flush_before_log = from.flush && !is_log_only();
     ready_.is_log_lazy = has_log && lazy_.add(from.commit, bytes, may_be_lost(from));
-    if (has_log) ready_.log = std::move(from.log);
+    if (has_log) {
+      awaits_follower_first_ = unsynced_commit_ == 0 && only_proposes(from);
+      unsynced_commit_ = from.commit;
+      ready_.log = std::move(from.log);
+      rewrite_.submitted(from.commit);
+    }
     ready_.commit = from.commit;
-    if (has_log) rewrite_.submitted(from.commit);
     ready_.fetches = std::move(from.fetches);
   }
   for (auto& one : from.replies) answer(one.id, {}, std::move(one.reply));
@@ -660,6 +668,14 @@ bool Store::may_be_lost(const range::HostReady& from) const {
   };
   return options_.alone && (requests_.may_all_be_lost() || !SKALD_GUARD(Guard::kPromisedSynced)) &&
          !from.flush && from.log.records.empty() && std::ranges::all_of(from.log.replicas, appends);
+}
+
+bool Store::only_proposes(const range::HostReady& from) {
+  return from.log.records.empty() &&
+         std::ranges::all_of(from.log.replicas, [this](const store::ReplicaWrite& write) {
+           const range::Range* const range = find(write.who.range);
+           return range != nullptr && range->leads() && range->raft().config().voters.size() > 1;
+         });
 }
 
 Status Store::write(const range::HostReady& from) {

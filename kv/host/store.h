@@ -158,6 +158,10 @@ class Store {
   const std::map<RangeId, std::shared_ptr<Replica>>& replicas() const { return replicas_.all(); }
   landscape::Condition condition() const { return condition_; }
   const Placement& placement() const { return placement_; }
+  /// True while the end of the sync that is under way would change nothing: it covers only entries
+  /// that this store has proposed as a leader, and no follower has answered since (Raft 10.2.1). A
+  /// shell need not wake the store for logged() then. The next tick ends it.
+  bool awaits_follower_first() const { return unsynced_commit_ != 0 && awaits_follower_first_; }
   const Requests& requests() const { return requests_; }
   const Maintenance& maintenance() const { return maintenance_; }
   /// The elections that its replicas have won after a leader was lost. Transfers do not count.
@@ -195,6 +199,7 @@ class Store {
   void give_up_silent();
   void take(range::HostReady& from);
   bool may_be_lost(const range::HostReady& from) const;
+  bool only_proposes(const range::HostReady& from);
   Status write(const range::HostReady& from);
   void note_leases(const std::vector<range::HostReady::Serve>& changes);
   void note_election(RangeId id, raft::Term term);
@@ -233,6 +238,8 @@ class Store {
   std::uint64_t warn_ms_ = 0;         // no warning about room to catch up before this time
   std::size_t old_log_bytes_ = 0;  // accepted by takes() in this round, and perhaps not logged yet
   std::set<RangeId> campaigning_;  // since a pre-vote, which a transfer does not need
+  std::uint64_t unsynced_commit_ = 0;  // the newest write of the log, until it is synced
+  bool awaits_follower_first_ = false;
   std::uint64_t elections_ = 0;
   Untimed untimed_;  // as last reported
   bool has_time_ = false;

@@ -84,6 +84,14 @@ BOOST_FIXTURE_TEST_CASE(nor_does_a_full_batch, World) {
   BOOST_TEST(letters() == "aB");
 }
 
+BOOST_FIXTURE_TEST_CASE(the_result_of_a_sync_wakes_a_loop_that_does_not_gather_them, World) {
+  {
+    const Loop::Deferral deferral(collector);
+    send_to(collector, 'A');
+  }
+  BOOST_TEST(letters() == "A");
+}
+
 BOOST_AUTO_TEST_SUITE_END()
 
 }  // namespace

@@ -149,6 +149,7 @@ std::vector<range::Range*> MqttNode::StoreShell::ranges() const {
 void MqttNode::StoreShell::tell(Input input) {
   if (!process_) return;  // the store is not running
   node_.post(actor(), [this, input = std::move(input)] {
+    if (const auto commit = std::exchange(process_->synced, {})) store().logged(*commit);
     input(*process_->service);
     if (node_.mailboxes_[actor()].size() == 1 || node_.random_.one_in(2)) round();
   });
@@ -274,10 +275,14 @@ void MqttNode::StoreShell::use_disks(stores::Ready& ready) {
   if (ready.flush_before_log && process_->flushed) process_->flushed = data_->flush();
   if (!ready.log.empty() && process_->flushed) {
     const auto set = std::make_shared<const store::WriteSet>(std::move(ready.log));
-    node_.disk_.submit(
-        {[this, set] { SKALD_ASSERT(log_.append(*set).ok()); },
-         after_sync([this, commit = ready.commit](stores::Service&) { store().logged(commit); })},
-        ready.is_log_lazy ? timing::kLazyWriteMs * kMillisecond : 0);
+    node_.disk_.submit({[this, set] { SKALD_ASSERT(log_.append(*set).ok()); },
+                        [this, commit = ready.commit, process = node_.process_] {
+                          if (process != node_.process_ || !process_) return;
+                          if (store().awaits_follower_first())
+                            return void(process_->synced = commit);
+                          tell([this, commit](stores::Service&) { store().logged(commit); });
+                        }},
+                       ready.is_log_lazy ? timing::kLazyWriteMs * kMillisecond : 0);
   }
   for (const range::LogFetch& fetch : ready.fetches) {
     auto entries = std::make_shared<Result<std::vector<raft::Entry>>>(kRotten);

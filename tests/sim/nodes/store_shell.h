@@ -73,6 +73,7 @@ class MqttNode::StoreShell final : private stores::Node {
     std::optional<host::Started> started;
     Micros serve_until = 0;
     Micros alarm = 0;
+    std::optional<std::uint64_t> synced;  // a commit that the store learns of with its next input
   };
 
   std::uint64_t now_us() const override { return node_.monotonic_us(); }
