@@ -38,7 +38,7 @@ shell_units = {
     'admin/set_up_thread.cc', 'backup/backup.cc', 'backup/backup_directory.cc',
     'backup/scheduled_backups.cc', 'monitor/live_messages.cc', 'monitor/metrics_text.cc',
     'monitor/monitor.cc', 'monitor/monitor_api.cc', 'monitor/node_readings.cc',
-    'monitor/sys_topics.cc', 'monitor/tenant_metrics.cc')],
+    'monitor/tenant_metrics.cc')],
   'node': [cold_unit, files(
     'broker/authenticator.cc', 'broker/token_checker.cc', 'node/certificates_in_force.cc',
     'node/clock_watch.cc', 'node/config_warnings.cc', 'node/node.cc', 'node/rules_in_force.cc',

@@ -56,7 +56,7 @@ class Loop final : public caf::execution_unit {
   /// they have less than `bytes` together. See Deferral.
   void gather_for(std::uint64_t us, std::size_t bytes);
 
-  /// Announces whether the Client can do without the results of syncs. Call it on the loop's thread.
+  /// Announces whether the Client can wait for the results of syncs. Call it on the loop's thread.
   void gather_syncs(bool gathers);
 
   /// While it lives, its thread sends something that a loop may be gathering. That then does not

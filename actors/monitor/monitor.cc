@@ -302,7 +302,7 @@ void Monitor::note_disks() {
   }
 }
 
-SysUpdate::Values Monitor::Sys::values_of(std::string_view tenant, const SysValues& unless) {
+SysUpdate::Values Monitor::Sys::values_of(std::string_view tenant, const admin::SysValues& unless) {
   const std::lock_guard lock(mutex);
   const auto found = by_tenant.find(tenant);
   if (found == by_tenant.end()) return {};
@@ -310,7 +310,7 @@ SysUpdate::Values Monitor::Sys::values_of(std::string_view tenant, const SysValu
   info.stamp_ms = stamp_ms;
   info.retain = true;
   SysUpdate::Values all;
-  const SysValues values = found->second.values();
+  const admin::SysValues values = found->second.values();
   for (std::size_t i = 0; i < values.size(); ++i) {
     if (i >= unless.size() || unless[i] != values[i])
       all.push_back(mqtt::Publication::make(info, tenant, values[i].first, {}, values[i].second));
@@ -324,14 +324,14 @@ void Monitor::take_sys(std::string_view tenant, const admin::TenantSummary& summ
   const bool is_read = sys_readers_.contains(tenant);
   std::unique_lock lock(sys_->mutex);
   const auto [at, is_new] = sys_->by_tenant.try_emplace(std::string(tenant));
-  const SysValues before = is_read && !is_new ? at->second.values() : SysValues();
+  const admin::SysValues before = is_read && !is_new ? at->second.values() : admin::SysValues();
   sys_->stamp_ms = node_.clock.now_ms();
   if (tenant == node_.options.admin.tenant) {
     const ProcessStats process = process_stats();
-    const SysNode node{.sockets = statistics_.summary().connections,
-                       .sockets_total = statistics_.summary().connections_total,
-                       .memory_bytes = process.resident_bytes,
-                       .memory_bytes_max = process.resident_bytes_max};
+    const admin::SysNode node{.sockets = statistics_.summary().connections,
+                              .sockets_total = statistics_.summary().connections_total,
+                              .memory_bytes = process.resident_bytes,
+                              .memory_bytes_max = process.resident_bytes_max};
     at->second.take(admin::whole_of(statistics_.summary()), &node, uptime_s, passed_ms);
   } else {
     at->second.take(summary, nullptr, uptime_s, passed_ms);

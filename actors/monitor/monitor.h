@@ -26,7 +26,6 @@
 #include "actors/messages/loop.h"
 #include "actors/messages/rules.h"
 #include "actors/monitor/live_messages.h"
-#include "actors/monitor/sys_topics.h"
 #include "actors/net/listening_socket.h"
 #include "actors/process/background.h"
 #include "actors/process/event_log.h"
@@ -35,6 +34,7 @@
 #include "mqtt/admin/operations/overview.h"
 #include "mqtt/admin/operations/topics.h"
 #include "mqtt/admin/statistics.h"
+#include "mqtt/admin/sys_topics.h"
 #include "mqtt/auth/token_uses.h"
 #include "mqtt/journal/buffer.h"
 
@@ -59,10 +59,10 @@ class Monitor final : public Pinned {
   /// The figures of $SYS. They become messages only for the tenants that read them.
   struct Sys {
     /// Loops call it, too. Only the monitor changes the figures, under the lock.
-    SysUpdate::Values values_of(std::string_view tenant, const SysValues& unless = {});
+    SysUpdate::Values values_of(std::string_view tenant, const admin::SysValues& unless = {});
 
     std::mutex mutex;
-    std::map<std::string, SysTopics, std::less<>> by_tenant;
+    std::map<std::string, admin::SysTopics, std::less<>> by_tenant;
     std::uint64_t stamp_ms = 0;
   };
 

@@ -12,7 +12,7 @@ admin_units = {
     'audit_log.cc', 'calls.cc', 'declared_lists.cc', 'dispatcher.cc', 'known_tenants.cc',
     'node_readings.cc', 'own_operations.cc', 'own_parts.cc', 'room_answers.cc',
     'set_up_commands.cc', 'set_up_room.cc', 'statistics.cc', 'stats.cc', 'status_rounds.cc',
-    'tenant_limits.cc',
+    'sys_topics.cc', 'tenant_limits.cc',
     'planning.cc', 'plans/client_plans.cc', 'plans/message_plans.cc', 'plans/node_plans.cc',
     'plans/queue_plans.cc', 'shared_users.cc', 'trial/rights_change.cc',
     'trial/trial_part.cc')],

@@ -4,8 +4,8 @@
 #include <set>
 #include <string>
 
-#include "actors/monitor/sys_topics.h"
 #include "actors/monitor/tenant_metrics.h"
+#include "mqtt/admin/sys_topics.h"
 
 namespace skald::actors::drops_test {
 
@@ -27,9 +27,9 @@ BOOST_AUTO_TEST_CASE(each_reason_is_in_each_sum) {
     BOOST_TEST(admin::whole_of(summary).dropped() ==
                113U);  // for `ctl stats`, the page and the journal
 
-    SysTopics sys;
+    admin::SysTopics sys;
     sys.take(summary.tenants.at("t"), nullptr, 1, 60'000);
-    const SysValues values = sys.values();
+    const admin::SysValues values = sys.values();
     const std::map<std::string, std::string> by_topic(values.begin(), values.end());
     BOOST_TEST(by_topic.at("$SYS/broker/publish/messages/dropped") == "13");
     BOOST_TEST(by_topic.at("$SYS/broker/load/publish/dropped/1min") == "8.22");  // 13 * (1 - 1/e)

@@ -1,4 +1,4 @@
-#include "actors/monitor/sys_topics.h"
+#include "mqtt/admin/sys_topics.h"
 
 #include <algorithm>
 #include <cmath>
@@ -6,7 +6,7 @@
 
 #include "config/base/release.h"
 
-namespace skald::actors {
+namespace skald::admin {
 
 namespace {
 
@@ -21,8 +21,8 @@ std::string two_decimals(double value) {
 
 }  // namespace
 
-void SysTopics::take(const admin::TenantSummary& tenant, const SysNode* node,
-                     std::uint64_t uptime_s, std::uint64_t passed_ms) {
+void SysTopics::take(const TenantSummary& tenant, const SysNode* node, std::uint64_t uptime_s,
+                     std::uint64_t passed_ms) {
   const session::Counters& traffic = tenant.stats.traffic;
   const std::uint64_t connected = tenant.stats.clients;
   // After a node fails, its sessions still count as online until the cluster declares it dead (ends
@@ -68,7 +68,7 @@ void SysTopics::take(const admin::TenantSummary& tenant, const SysNode* node,
   if (passed_ms != 0) add_loads(tenant, node, passed_ms);
 }
 
-void SysTopics::add_loads(const admin::TenantSummary& tenant, const SysNode* node,
+void SysTopics::add_loads(const TenantSummary& tenant, const SysNode* node,
                           std::uint64_t passed_ms) {
   const session::Counters& traffic = tenant.stats.traffic;
   const std::uint64_t counts[kLoads] = {traffic.packets_received,
@@ -97,7 +97,7 @@ SysValues SysTopics::values() const {
   static constexpr const char* kNames[kLoads] = {
       "messages/received", "messages/sent", "publish/received", "publish/sent", "publish/dropped",
       "bytes/received",    "bytes/sent",    "connections",      "sockets"};
-  const std::string root = std::string(kSysRoot) + "/broker/";
+  const std::string root = std::string(broker::kSysRoot) + "/broker/";
   SysValues out{{root + "version", std::string("skald ") + kRelease.version},
                 {root + "uptime", std::to_string(uptime_s_) + " seconds"}};
   for (const auto& [name, value] : numbers_) out.emplace_back(root + name, std::to_string(value));
@@ -109,4 +109,4 @@ SysValues SysTopics::values() const {
   return out;
 }
 
-}  // namespace skald::actors
+}  // namespace skald::admin

@@ -14,9 +14,7 @@
 #include "mqtt/admin/stats.h"
 #include "mqtt/broker/subscriptions/sys_topic.h"
 
-namespace skald::actors {
-
-using broker::kSysRoot;
+namespace skald::admin {
 
 /// Pairs of a $SYS topic and its value, in a fixed order.
 using SysValues = std::vector<std::pair<std::string, std::string>>;
@@ -34,7 +32,7 @@ class SysTopics {
   /// Takes new figures. At the end of a reporting interval, pass its length as
   /// `passed_ms` to update the load averages; otherwise pass 0. `node` is null for the values of a
   /// single tenant.
-  void take(const admin::TenantSummary& tenant, const SysNode* node, std::uint64_t uptime_s,
+  void take(const TenantSummary& tenant, const SysNode* node, std::uint64_t uptime_s,
             std::uint64_t passed_ms);
   SysValues values() const;
 
@@ -56,7 +54,7 @@ class SysTopics {
     kLoads
   };
 
-  void add_loads(const admin::TenantSummary& tenant, const SysNode* node, std::uint64_t passed_ms);
+  void add_loads(const TenantSummary& tenant, const SysNode* node, std::uint64_t passed_ms);
 
   std::vector<std::pair<const char*, std::uint64_t>> numbers_;
   std::uint64_t uptime_s_ = 0;
@@ -65,4 +63,4 @@ class SysTopics {
   std::uint64_t most_clients_ = 0;
 };
 
-}  // namespace skald::actors
+}  // namespace skald::admin
