@@ -238,12 +238,12 @@ void LogWriter::idle() {
 void LogWriter::maybe_compact(bool is_idle) {
   const store::LogCounters now = log_->counters();
   if (now.deleted_entries == compacted_deletes_) return;
-  // The write-ahead log cannot be measured, so all recent writes count as garbage.
-  const std::uint64_t garbage = std::max(now.bytes - compacted_bytes_, truncated_bytes_);
+  // The write-ahead log cannot be measured, so after any deletion, recent writes count as garbage.
+  const std::uint64_t recent = now.deleted_entries == 0 ? 0 : now.bytes - compacted_bytes_;
   using enum host::DiskRoom::LogMoment;
   const bool is_cut = std::exchange(seen_deletes_, now.deleted_entries) != now.deleted_entries &&
                       now.garbage_entries == 0;
-  if (!disk_room_().is_log_worth_compacting(garbage, live_bytes_,
+  if (!disk_room_().is_log_worth_compacting(std::max(recent, truncated_bytes_), live_bytes_,
                                             is_idle  ? idle
                                             : is_cut ? truncated
                                                      : busy))
