@@ -13,6 +13,27 @@ namespace {
 constexpr Format kStampFormat{1, "range stamp"};
 constexpr std::string_view kStampKey = "s";
 
+/// State machines write only inside their boundary, which is usually one extent.
+store::Space space_of(const store::Extents& extents, std::string_view key) {
+  if (extents.size() == 1 && extents.front().interval.contains(key)) return extents.front().space;
+  const std::optional<store::Space> space = store::find_space(extents, key);
+  SKALD_ASSERT(space.has_value());
+  return *space;
+}
+
+[[gnu::flatten]] void move_writes(std::vector<Write>& writes, const store::Extents& extents,
+                                  store::DataBatch& batch) {
+  if (batch.writes.empty()) batch.writes.reserve(writes.size() + 2);
+  for (Write& write : writes) {
+    store::DataWrite& placed = batch.writes.emplace_back();
+    placed.space = space_of(extents, write.key);
+    placed.key = std::move(write.key);
+    if (write.kind == Write::Kind::erase) continue;
+    placed.value.emplace(std::move(write.value));
+    placed.is_new = write.is_new;
+  }
+}
+
 }  // namespace
 
 std::pair<std::string, std::string> stamp_record(std::uint64_t stamp_us) {
@@ -215,16 +236,7 @@ Result<MachineResult> Applier::run_machine(const ApplyContext& context, std::str
   result.visible = true;
   Result<MachineResult> done = machine_->apply(context, bytes);
   if (!done.ok()) return done.error();
-  if (result.batch.writes.empty()) result.batch.writes.reserve(done->writes.size() + 2);
-  for (Write& write : done->writes) {
-    const std::optional<store::Space> space = store::find_space(record_.extents, write.key);
-    SKALD_ASSERT(space.has_value());  // state machines write only inside their boundary
-    if (write.kind == Write::Kind::put) {
-      result.batch.put(*space, std::move(write.key), std::move(write.value), write.is_new);
-    } else {
-      result.batch.erase(*space, std::move(write.key));
-    }
-  }
+  move_writes(done->writes, record_.extents, result.batch);
   for (auto& [scope, effect] : done->effects) {
     result.effects.push_back({context.index, scope, std::move(effect)});
   }

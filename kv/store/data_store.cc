@@ -106,11 +106,15 @@ Status DataStore::write(const DataBatch& batch) {
   std::size_t key_bytes = 0;
   for (const DataWrite& write : batch.writes) key_bytes += sizeof(Space) + write.key.size();
   keys_.resize(key_bytes);
+  writes_.reserve(batch.writes.size() + batch.applied.size());
   char* at = keys_.data();
   for (const DataWrite& write : batch.writes) {
     SKALD_ASSERT(write.space >= kFirstSpace);
-    writes_.push_back({put_physical_key(at, write.space, write.key), write.value, write.is_new});
-    at += writes_.back().key.size();
+    WriteView& view = writes_.emplace_back();
+    view.key = put_physical_key(at, write.space, write.key);
+    if (write.value) view.value.emplace(*write.value);
+    view.is_new = write.is_new;
+    at += view.key.size();
   }
   {
     const std::lock_guard lock(mutex_);

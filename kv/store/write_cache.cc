@@ -4,6 +4,8 @@
 #include <absl/strings/string_view.h>
 
 #include <algorithm>
+#include <array>
+#include <span>
 
 namespace skald::store {
 namespace {
@@ -48,8 +50,7 @@ std::size_t WriteCache::Entry::bytes() const {
   return kOverheadBytes + key_size + value_size;
 }
 
-void WriteCache::add(const WriteView& write) {
-  const Key key(write.key);
+void WriteCache::add(const Key& key, const WriteView& write) {
   bool is_new = write.is_new;
   if (const auto earlier = entries_.find(key); earlier != entries_.end()) {
     // Only the first cached write tells what the database has. A key that is new after a cached
@@ -69,13 +70,21 @@ void WriteCache::add(const WriteView& write) {
   }
 }
 
-/// The table is larger than the processor's nearer caches, so its slots are fetched ahead.
-/// Without `flatten`, GCC drops the call of prefetch(), because it has no visible effect.
+/// The cache is larger than the processor's nearer caches. So for a few writes at a time, this
+/// first fetches their slots, and then the texts that those point to. Without `flatten`, GCC drops
+/// the call of prefetch(), because it has no visible effect.
 [[gnu::flatten]] void WriteCache::add_all(const std::vector<WriteView>& writes) {
-  constexpr std::size_t kAhead = 8;
-  for (std::size_t i = 0; i < writes.size() + kAhead; ++i) {
-    if (i < writes.size()) entries_.prefetch(Key(writes[i].key));
-    if (i >= kAhead) add(writes[i - kAhead]);
+  std::array<Key, 32> keys;
+  for (std::span<const WriteView> rest(writes); !rest.empty();) {
+    const std::size_t count = std::min(rest.size(), keys.size());
+    for (std::size_t i = 0; i < count; ++i) entries_.prefetch(keys[i] = Key(rest[i].key));
+    for (std::size_t i = 0; i < count; ++i) {
+      if (rest[i].is_new) continue;
+      const auto earlier = entries_.find(HashOnly{keys[i].hash});
+      if (earlier != entries_.end()) __builtin_prefetch(earlier->text.get());
+    }
+    for (std::size_t i = 0; i < count; ++i) add(keys[i], rest[i]);
+    rest = rest.subspan(count);
   }
 }
 

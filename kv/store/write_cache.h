@@ -23,7 +23,7 @@ namespace skald::store {
 
 class WriteCache {
  public:
-  void add(const WriteView& write);
+  void add(const WriteView& write) { add(Key(write.key), write); }
   void add_all(const std::vector<WriteView>& writes);
   /// The last write of `key`. Views are valid until the cache changes.
   std::optional<WriteView> find(std::string_view key) const;
@@ -39,10 +39,15 @@ class WriteCache {
  private:
   /// Keys carry their hash, so that the table can grow without reading their text.
   struct Key {
+    Key() = default;
     explicit Key(std::string_view of);
     Key(std::string_view of, std::size_t its_hash) : text(of), hash(its_hash) {}
 
     std::string_view text;
+    std::size_t hash = 0;
+  };
+  /// Finds an entry with this hash, without reading its text.
+  struct HashOnly {
     std::size_t hash;
   };
   struct Entry {
@@ -64,13 +69,17 @@ class WriteCache {
   struct Hash {
     using is_transparent = void;
     std::size_t operator()(const Key& key) const { return key.hash; }
+    std::size_t operator()(HashOnly key) const { return key.hash; }
   };
   struct Equal {
     using is_transparent = void;
     bool operator()(const Key& a, const Key& b) const {
       return a.hash == b.hash && a.text == b.text;
     }
+    bool operator()(const Key& a, HashOnly b) const { return a.hash == b.hash; }
   };
+
+  void add(const Key& key, const WriteView& write);
 
   absl::flat_hash_set<Entry, Hash, Equal> entries_;
   std::size_t bytes_ = 0;

@@ -25,6 +25,16 @@ BOOST_AUTO_TEST_CASE(a_new_key_that_is_deleted_leaves_no_write) {
   BOOST_TEST(cache.cancelled_deletes() == 1U);
 }
 
+BOOST_AUTO_TEST_CASE(a_batch_is_applied_in_order) {
+  std::vector<WriteView> writes;
+  for (int i = 0; i < 33; ++i)
+    writes.insert(writes.end(), {{"new", "value", true}, {"old", "value"}, {"new", std::nullopt}});
+  WriteCache cache;
+  cache.add_all(writes);
+  BOOST_TEST(cache.sorted().size() == 1U);
+  BOOST_TEST(cache.cancelled_deletes() == 33U);
+}
+
 BOOST_AUTO_TEST_CASE(each_write_back_gives_the_state_of_all_writes_so_far) {
   Random random(1);
   WriteCache cache;
