@@ -194,10 +194,8 @@ void Client::submit_again(Returned one) {
     return submit(*name_of(one.operation), std::move(one.operation), token);
   }
   auto targets = std::exchange(insert->targets, {});
-  route(one.publication, *insert, targets, one.token);
-  // route() has added the resubmitted operations to the insert's count of pending parts. Subtract
-  // the operation that they replace.
-  if (token != 0) --spread_[token].parts;
+  const std::size_t parts = route(one.publication, *insert, targets, token);
+  if (token != 0 && parts > 1) spread_[token].parts += parts - 1;  // they replace one part
 }
 
 /// Returns a batch with room for one more operation, and adds `weight` to it.
@@ -245,6 +243,7 @@ void Client::insert(const mqtt::PublicationRef& publication, Options options,
   head.share = options.share;
   head.shares = options.shares || publication->size_bytes() >= kSharedFromBytes;
   std::vector<Insert::Target> without_room;
+  std::size_t parts = 0;
   std::erase_if(targets, [&](Insert::Target& target) {
     const InsertThrottle::Key throttle_key = InsertThrottle::key_of(target.name);
     keep_order(QosOrder::link_of(throttle_key, publication->info().publisher), options.queue);
@@ -252,39 +251,39 @@ void Client::insert(const mqtt::PublicationRef& publication, Options options,
     if (throttle_.enter(throttle_key, options.queue, publication->size_bytes())) return false;
     InsertThrottle::Item item{publication, head, token};
     item.insert.targets.push_back(target);
-    if (!throttle_.keep(throttle_key, std::move(item))) {
+    if (throttle_.keep(throttle_key, std::move(item))) {
+      ++parts;
+    } else {
       without_room.push_back(std::move(target));
-    } else if (token != 0) {
-      ++spread_[token].parts;
     }
     return true;
   });
-  if (!targets.empty()) route(publication, head, targets, token);
+  if (!targets.empty()) parts += route(publication, head, targets, token);
   // The throttle has no room to buffer the message for these targets. Send it with has_room =
   // false, which makes their inboxes count it and report it as dropped.
   head.has_room = false;
-  if (!without_room.empty()) route(publication, head, without_room, token);
+  if (!without_room.empty()) parts += route(publication, head, without_room, token);
+  if (token == 0 || parts == 0 || (parts == 1 && options.owns_token)) return;
+  const auto [spread, is_new] = spread_.try_emplace(token, Spread{parts, {}});
+  if (!is_new) spread->second.parts += parts;
 }
 
 /// Splits the insert into one part per range, and moves the targets there. Usually all are in the
-/// same range. Requires: there is a target.
-void Client::route(const mqtt::PublicationRef& publication, const Insert& options,
-                   std::span<Insert::Target> targets, std::uint64_t token) {
+/// same range. Returns the number of operations. Requires: there is a target.
+std::size_t Client::route(const mqtt::PublicationRef& publication, const Insert& options,
+                          std::span<Insert::Target> targets, std::uint64_t token) {
   const RangeId first = range_of(Prefix(targets.front().name));
   const auto is_in_first = [&](const Insert::Target& one) {
     return range_of(Prefix(one.name)) == first;
   };
+  if (std::all_of(targets.begin() + 1, targets.end(), is_in_first))
+    return insert_part(first, publication, options, targets, token);
+  std::map<RangeId, std::vector<Insert::Target>> parts;
+  for (Insert::Target& target : targets)
+    parts[range_of(Prefix(target.name))].push_back(std::move(target));
   std::size_t count = 0;
-  if (std::all_of(targets.begin() + 1, targets.end(), is_in_first)) {
-    count = insert_part(first, publication, options, targets, token);
-  } else {
-    std::map<RangeId, std::vector<Insert::Target>> parts;
-    for (Insert::Target& target : targets)
-      parts[range_of(Prefix(target.name))].push_back(std::move(target));
-    for (auto& [range, part] : parts)
-      count += insert_part(range, publication, options, part, token);
-  }
-  if (token != 0) spread_[token].parts += count;
+  for (auto& [range, part] : parts) count += insert_part(range, publication, options, part, token);
+  return count;
 }
 
 /// Sends the inserts that the throttle has released; each has one target. spread_ needs no update,
@@ -494,16 +493,17 @@ void Client::finish_insert(Sent& sent, std::uint32_t operation,
     keep_returned(sent, operation, {std::move(insert), publication, token});
   }
   if (token == 0) return;
-  const auto found = spread_.find(token);
-  SKALD_ASSERT(found != spread_.end());
-  Spread& spread = found->second;
-  spread.failures.insert(spread.failures.end(), std::make_move_iterator(failures.begin()),
-                         std::make_move_iterator(failures.end()));
-  if (--spread.parts > 0) return;
+  if (const auto found = spread_.find(token); found != spread_.end()) {
+    Spread& spread = found->second;
+    spread.failures.insert(spread.failures.end(), std::make_move_iterator(failures.begin()),
+                           std::make_move_iterator(failures.end()));
+    if (--spread.parts > 0) return;
+    failures = std::move(spread.failures);
+    spread_.erase(found);
+  }
   Completion& completion = completions_.emplace_back();
   completion.token = token;
-  completion.failures = std::move(spread.failures);
-  spread_.erase(found);
+  completion.failures = std::move(failures);
 }
 
 }  // namespace skald::inbox

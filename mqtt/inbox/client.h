@@ -83,6 +83,7 @@ class Client {
     queue::Share share{};
     InsertThrottle::Quota queue{};  // the limits of a target's queue
     bool shares = false;            // store the payload in a shared record even if it is small
+    bool owns_token = false;        // no other insert has its token
   };
 
   /// Messages that are held back count in `memory`, which must outlive this object.
@@ -99,6 +100,7 @@ class Client {
   /// Queues an operation for the inbox `name`. The result comes back in a Completion with this
   /// `token`. Pass 0 if no result is needed. `name` may be a part of `operation`.
   void submit(const Name& name, Operation&& operation, std::uint64_t token);
+  /// Inserts with the same `token` get one Completion.
   void insert(const mqtt::PublicationRef& publication, Options options,
               std::vector<Insert::Target> targets, std::uint64_t token);
   /// Sends a QoS 0 message to a connected session. Returns false if it is dropped, because too many
@@ -170,9 +172,9 @@ class Client {
     std::uint64_t op = 0;
   };
   /// The progress of an insert, which may be split into several operations. It completes when all
-  /// of these parts are answered.
+  /// of these parts are answered. One that owns its token and has a single part is not listed.
   struct Spread {
-    std::size_t parts = 0;
+    std::size_t parts = 1;
     std::vector<Completion::Failure> failures;
   };
 
@@ -181,8 +183,8 @@ class Client {
   void settle_moved();
   void submit_again(Returned one);
   void send_held();
-  void route(const mqtt::PublicationRef& publication, const Insert& options,
-             std::span<Insert::Target> targets, std::uint64_t token);
+  std::size_t route(const mqtt::PublicationRef& publication, const Insert& options,
+                    std::span<Insert::Target> targets, std::uint64_t token);
   void keep_order(QosOrder::Link link, const InsertThrottle::Quota& queue);
   void tell_throttle(const Insert& insert, const mqtt::Publication& publication,
                      std::span<const OperationResult> results);

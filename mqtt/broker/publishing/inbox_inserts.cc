@@ -139,8 +139,9 @@ std::uint64_t InboxInserts::insert(const Message& message, std::size_t earlier) 
     trace_targets(insert, true);
     traced_[token] = insert.publication;
   }
-  const inbox::Client::Options& options = message.options;
-  if (room < std::ssize(targets)) {
+  inbox::Client::Options options = message.options;
+  options.owns_token = room >= std::ssize(targets);
+  if (!options.owns_token) {
     std::vector<inbox::Insert::Target> over(std::make_move_iterator(targets.begin() + room),
                                             std::make_move_iterator(targets.end()));
     targets.erase(targets.begin() + room, targets.end());

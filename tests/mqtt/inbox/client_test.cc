@@ -312,6 +312,19 @@ BOOST_AUTO_TEST_CASE(a_command_that_is_refused_for_its_size_is_told) {
   BOOST_CHECK_EQUAL(world.completions.back().token, 3U);
 }
 
+BOOST_AUTO_TEST_CASE(each_token_completes_once_after_all_its_parts) {
+  World world;
+  world.client.insert(publication("1"), {.owns_token = true}, {to("a")}, 1);
+  world.client.insert(publication("2"), {}, {to("a")}, 2);
+  world.take();
+  world.client.insert(publication("3"), {.owns_token = true}, {to("a"), to("b")}, 3);
+  world.client.insert(publication("2"), {}, {to("b")}, 2);
+  world.answer_all();
+  std::vector<std::uint64_t> tokens;
+  for (const Completion& one : world.completions) tokens.push_back(one.token);
+  BOOST_TEST(tokens == (std::vector<std::uint64_t>{1, 3, 2}), boost::test_tools::per_element());
+}
+
 /// When a tick releases throttled inserts, they must be sent before any newer insert. This holds
 /// even if the newer insert comes before the next take().
 BOOST_AUTO_TEST_CASE(what_was_held_back_goes_first) {
