@@ -1,5 +1,9 @@
 #include "mqtt/publication_codec.h"
 
+#include <algorithm>
+#include <array>
+#include <utility>
+
 namespace skald::mqtt {
 namespace {
 
@@ -17,40 +21,47 @@ char* write_varint(char* at, std::uint64_t v) {
   return at;
 }
 
-/// Writes all numbers with a single append, because this runs for every message to an inbox.
-void put_info(std::string& out, const PublicationInfo& info) {
-  char head[kMaxHead];
-  char* at = head;
+char* write_info(char* at, const PublicationInfo& info) {
   *at++ = static_cast<char>(static_cast<unsigned>(info.qos) | (info.retain ? kRetain : 0U) |
                             unsigned{info.marks} << kMarksShift);
+  const std::uint64_t node = info.publisher.epoch.node.value;
 #pragma GCC unroll 8
-  for (int shift = 56; shift >= 0; shift -= 8) {
-    *at++ = static_cast<char>((info.publisher.epoch.node.value >> shift) & 0xff);
-  }
+  for (int shift = 56; shift >= 0; shift -= 8) *at++ = static_cast<char>((node >> shift) & 0xff);
 #pragma GCC unroll 6
   for (const std::uint64_t v : {info.publisher.epoch.number.value, info.publisher.session,
                                 info.sequence, info.retain_number, info.stamp_ms, info.expiry_ms}) {
     at = write_varint(at, v);
   }
-  out.append(head, static_cast<std::size_t>(at - head));
+  return at;
+}
+
+/// Gathers all that precedes the payload for a single append, unless the texts are long. This runs
+/// several times for every message to an inbox.
+[[gnu::flatten]] void put_parts(std::string& out, const PublicationInfo& info,
+                                const std::array<std::string_view, 3>& texts,
+                                std::string_view payload) {
+  constexpr std::size_t kTextsBytes = 256, kVarintBytes = 10;
+  char head[kMaxHead + kTextsBytes + 4 * kVarintBytes];
+  char* at = write_info(head, info);
+  if (texts[0].size() + texts[1].size() + texts[2].size() <= kTextsBytes) {
+    for (const std::string_view text : texts)
+      at = std::copy(text.begin(), text.end(), write_varint(at, text.size()));
+  } else {
+    out.append(head, static_cast<std::size_t>(std::exchange(at, head) - head));
+    for (const std::string_view text : texts) put_bytes(out, text);
+  }
+  at = write_varint(at, payload.size());
+  out.append(head, static_cast<std::size_t>(at - head)).append(payload);
 }
 
 }  // namespace
 
-void put_publication(std::string& out, const Publication& publication) {
-  put_info(out, publication.info());
-  put_bytes(out, publication.tenant());
-  put_bytes(out, publication.topic());
-  put_bytes(out, publication.properties());
-  put_bytes(out, publication.payload());
+void put_publication(std::string& out, const Publication& one) {
+  put_parts(out, one.info(), {one.tenant(), one.topic(), one.properties()}, one.payload());
 }
 
-void put_publication(std::string& out, const PublicationView& publication) {
-  put_info(out, publication.info);
-  for (const std::string_view text :
-       {publication.tenant, publication.topic, publication.properties, publication.payload}) {
-    put_bytes(out, text);
-  }
+void put_publication(std::string& out, const PublicationView& one) {
+  put_parts(out, one.info, {one.tenant, one.topic, one.properties}, one.payload);
 }
 
 /// A message of a queue is read several times on its way. The copy of the reader stays in
@@ -82,7 +93,7 @@ void put_publication(std::string& out, const PublicationView& publication) {
   return reader.ok();
 }
 
-PublicationRef read_publication(Reader& reader) {
+[[gnu::flatten]] PublicationRef read_publication(Reader& reader) {
   PublicationView view;
   if (!read_publication(reader, view)) return {};
   return Publication::make(view.info, view.tenant, view.topic, view.properties, view.payload);

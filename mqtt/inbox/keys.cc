@@ -123,7 +123,7 @@ std::string receipt_key(std::string_view prefix, std::uint64_t number) {
   return key;
 }
 
-std::string message_key(std::string_view prefix, Seq seq) {
+[[gnu::flatten]] std::string message_key(std::string_view prefix, Seq seq) {
   std::string key = with_tag(prefix, Tag::message, 8);
   put_be64(key, seq);
   return key;

@@ -88,8 +88,9 @@ std::optional<stream::Position> read_position(std::string_view value) {
   return read_record<stream::Position>(value);
 }
 
-std::string message_value(const Insert::Target& target, Queued queued,
-                          const mqtt::Publication& publication, std::uint32_t level) {
+[[gnu::flatten]] std::string message_value(const Insert::Target& target, Queued queued,
+                                           const mqtt::Publication& publication,
+                                           std::uint32_t level) {
   std::string value;
   value.reserve(9 + 5 * target.subscription_ids.size() + target.shared_group.size() +
                 target.shared_filter.size() + (queued.payload == 0 ? publication.size_bytes() : 0));

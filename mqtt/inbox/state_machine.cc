@@ -10,11 +10,11 @@
 
 namespace skald::inbox {
 
-void StateMachine::Work::put(std::string key, std::string value, bool is_new) {
+[[gnu::flatten]] void StateMachine::Work::put(std::string key, std::string value, bool is_new) {
   applied.writes.push_back({range::Write::Kind::put, std::move(key), std::move(value), is_new});
 }
 
-void StateMachine::Work::erase(std::string key) {
+[[gnu::flatten]] void StateMachine::Work::erase(std::string key) {
   applied.writes.push_back({range::Write::Kind::erase, std::move(key), {}});
 }
 
@@ -76,15 +76,13 @@ Incarnation StateMachine::next_number(Work& work) {
 }
 
 StateMachine::Found StateMachine::find(const Name& name) const {
-  Found found;
-  if (name.tenant.size() > kMaxTenantBytes || name.client_id.empty() ||
-      name.client_id.size() > kMaxNameBytes) {
+  const bool is_valid = name.tenant.size() <= kMaxTenantBytes && !name.client_id.empty() &&
+                        name.client_id.size() <= kMaxNameBytes;
+  const std::uint64_t hash = is_valid ? name_hash(name) : 0;
+  Found found{hash, is_valid ? Prefix(name.tenant, name.client_id, hash) : Prefix()};
+  if (!is_valid) {
     found.result = Result::invalid;
-    return found;
-  }
-  found.hash = name_hash(name);
-  found.key = Prefix(name.tenant, name.client_id, found.hash);
-  if (!boundary_.contains(found.key)) {
+  } else if (!boundary_.contains(found.key)) {
     found.result = Result::wrong_range;
   } else {
     found.session = table_.find(found.hash, found.key);

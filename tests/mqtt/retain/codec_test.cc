@@ -54,6 +54,17 @@ BOOST_AUTO_TEST_CASE(publications) {
   }
 }
 
+BOOST_AUTO_TEST_CASE(publications_with_texts_of_any_length) {
+  for (std::size_t size = 0; size < 300; ++size) {
+    const auto one = mqtt::Publication::make({}, "t", std::string(size, 'a'), "more", "payload");
+    std::string bytes;
+    mqtt::put_publication(bytes, *one);
+    Reader reader(bytes);
+    const mqtt::PublicationRef read = mqtt::read_publication(reader);
+    BOOST_REQUIRE(read && reader.done() && same_all({one}, {read}));
+  }
+}
+
 BOOST_AUTO_TEST_CASE(persistent_publishers) {
   const LivenessEpoch epoch = mqtt::persistent_epoch("t", "client");
   // This value is stored on disk and sent to other nodes, so it must be the same in every release.
