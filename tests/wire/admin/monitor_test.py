@@ -88,9 +88,10 @@ def test_rules_and_bridges_are_counted_apart():
            "select = \"SELECT 'row' AS topic, payload FROM messages\"\n")
     with Seen(own, data=True) as broker:
         client = broker.subscriber(("row", 0))
-        reasons = []
-        until(lambda: reasons.extend(publish_batches(client, [("out", "x")])) or reasons[-1] == 0,
-              "the bridge's subscription")
+        # While the bridge makes its session, a message would be sent to it, and counted.
+        until(lambda: any("$bridge/b [bridge:0] disconnected" in line for line in broker.log),
+              "the bridge's session")
+        equal(publish_batches(client, [("out", "x")]), [0], "the bridge's subscription")
         client.send(publish("in", "x", 1, 1))
         equal({client.next().type, client.next().type}, {3, 4})
         broker.until_metric(of("skald_publishes_sent_total"), 2)
@@ -99,7 +100,7 @@ def test_rules_and_bridges_are_counted_apart():
         def overview():
             stats = ask(broker.data, "stats")["nodes"][0]
             return [stats[name] for name in ("clients", "received", "sent", "queued")]
-        until(lambda: overview() == [1, len(reasons) + 1, 1, 0], "the overview")
+        until(lambda: overview() == [1, 2, 1, 0], "the overview")
         for name, wanted in (("clients_connected", 1), ("internal_clients_connected", 2),
                              ("internal_publishes_sent_total", 1)):
             equal(broker.metric(of("skald_" + name)), wanted, name)
