@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "actors/net/certificates.h"
+#include "actors/net/node_certificates.h"
 #include "actors/process/log.h"
 #include "actors/rpc/hello_codec.h"
 #include "actors/rpc/rpc_messages.h"
@@ -321,8 +322,10 @@ bool ConnectionManager::is_news(const std::string& whom, const std::string& text
 }
 
 void ConnectionManager::accept() {
-  auto accepted = receiver_->accept().then(
-      [this](kj::Own<kj::AsyncIoStream> stream) { return socket_of(kj::mv(stream)); });
+  // If a connection waits already, the library throws its failure instead of promising it.
+  auto stream = kj::evalNow([this] { return receiver_->accept(); });
+  auto accepted =
+      stream.then([this](kj::Own<kj::AsyncIoStream> bytes) { return socket_of(kj::mv(bytes)); });
   tasks_->add(accepted.then(
       [this](kj::Own<Socket> socket) {
         admit(kj::mv(socket));

@@ -1,5 +1,7 @@
 """Three nodes whose links break, one or all: clients of the majority hardly notice it, and a node
 without the others lets its clients go."""
+import os
+import resource
 import socket
 import sys
 import time
@@ -154,6 +156,26 @@ def test_39_strangers_on_the_port_of_nodes():
         finally:
             for one in strangers:
                 one.close()
+
+
+@OWN
+@memory(400)
+def test_a_node_accepts_others_again_after_its_descriptors_have_run_out():
+    with Cluster() as cluster:
+        pid, address = cluster.nodes[0].pid, ("127.0.0.1", cluster.ports[0])
+        limits = resource.prlimit(pid, resource.RLIMIT_NOFILE)
+        used = {int(name) for name in os.listdir(f"/proc/{pid}/fd")}
+        lowest_free = min(set(range(len(used) + 1)) - used)
+        resource.prlimit(pid, resource.RLIMIT_NOFILE, (lowest_free, limits[1]))
+        with socket.create_connection(address, PATIENCE):
+            until(lambda: len(cluster.nodes[0].logged("Too many open files")) > 1, "two attempts")
+        resource.prlimit(pid, resource.RLIMIT_NOFILE, limits)
+        with socket.create_connection(address, PATIENCE) as stranger:
+            stranger.sendall(b"\0\0\0\0\xff\xff\xff\x0f")  # a message that is too large
+            try:
+                stranger.recv(1)
+            except TimeoutError as error:
+                raise WireError("the node does not accept the connection") from error
 
 
 if __name__ == "__main__":
