@@ -95,13 +95,15 @@ Loop::Deferral::~Deferral() {
   }
 }
 
-/// CAF schedules an actor only for its first message. If that was deferred, a second one has to
-/// wake the loop itself.
-void Loop::enqueued(std::atomic<bool>& has_deferred) {
-  if (deferred_loop == this) {
-    has_deferred = true;
-  } else if (has_deferred && has_deferred.exchange(false)) {
-    remote_jobs_.hurry();
+/// Each side writes its own mark and then reads the other's. So of two senders at the same time, at
+/// least one sees the other, and does so after the job was queued.
+Loop::Arrival::~Arrival() {
+  if (deferred_loop == &loop_) {
+    all_.has_deferred = true;
+    if (all_.urgent != urgent_before_) loop_.remote_jobs_.hurry();
+  } else {
+    ++all_.urgent;
+    if (all_.has_deferred && all_.has_deferred.exchange(false)) loop_.remote_jobs_.hurry();
   }
 }
 

@@ -75,8 +75,25 @@ class Loop final : public caf::execution_unit {
     Loop* loop_ = nullptr;      // null if nothing is deferred
     std::uint64_t for_us_ = 0;  // 0 for a sync
   };
-  /// Pinned calls it after each message. Thread-safe.
-  void enqueued(std::atomic<bool>& has_deferred);
+  /// What the senders of one actor know of each other.
+  struct Arrivals {
+    std::atomic<std::uint32_t> urgent = 0;  ///< counts the messages that were not deferred
+    std::atomic<bool> has_deferred = false;
+  };
+  /// Lives while its thread enqueues a message. CAF schedules an actor only for its first message.
+  /// If that was deferred, this wakes the loop for a second one.
+  class Arrival {
+   public:
+    Arrival(Loop& loop, Arrivals& all) : loop_(loop), all_(all), urgent_before_(all.urgent) {}
+    ~Arrival();
+    Arrival(const Arrival&) = delete;
+    Arrival& operator=(const Arrival&) = delete;
+
+   private:
+    Loop& loop_;
+    Arrivals& all_;
+    const std::uint32_t urgent_before_;
+  };
 
   /// Calls `send`, then immediately runs the actors that its messages woke, ahead of all queued
   /// jobs. This lets Client::on_round() get results from other actors of the loop before it

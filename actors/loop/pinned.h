@@ -4,7 +4,6 @@
 // its loop, just as CAF pins its own brokers to the multiplexer.
 #pragma once
 
-#include <atomic>
 #include <caf/event_based_actor.hpp>
 #include <utility>
 
@@ -21,8 +20,8 @@ class Pinned : public WithStats<caf::event_based_actor> {
         loop_(static_cast<Loop*>(config.host)) {}
 
   void enqueue(caf::mailbox_element_ptr element, caf::execution_unit*) override {
+    const Loop::Arrival arrival(*loop_, arrivals_);
     WithStats::enqueue(std::move(element), loop_);
-    loop_->enqueued(has_deferred_);
   }
   void enqueue(caf::strong_actor_ptr sender, caf::message_id id, caf::message content,
                caf::execution_unit*) override {
@@ -40,7 +39,7 @@ class Pinned : public WithStats<caf::event_based_actor> {
   virtual Handlers make_handlers() = 0;
 
   Loop* loop_;
-  std::atomic<bool> has_deferred_ = false;  // see Loop::Deferral
+  Loop::Arrivals arrivals_;
 };
 
 /// Spawns an actor that runs only on `loop`. `Options` are those of caf::actor_system::spawn.

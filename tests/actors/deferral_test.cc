@@ -6,6 +6,7 @@
 #include <chrono>
 #include <future>
 #include <string>
+#include <thread>
 
 #include "actors/loop/pinned.h"
 #include "actors/process/clock.h"
@@ -74,6 +75,24 @@ BOOST_FIXTURE_TEST_CASE(another_message_does_not_wait_behind_them, World) {
   loop.gather_for(kHourUs, 100);
   request('a', 10);
   send_to(collector, 'B');
+  BOOST_TEST(letters() == "aB");
+}
+
+BOOST_FIXTURE_TEST_CASE(nor_does_one_that_comes_while_they_are_being_enqueued, World) {
+  loop.gather_for(kHourUs, 100);
+  // The steps of Pinned::enqueue(), with another sender between them.
+  auto& mailbox = *caf::actor_cast<Collector*>(collector);
+  Loop::Arrivals arrivals;
+  const auto enqueue = [&](char letter, auto meanwhile) {
+    const Loop::Arrival arrival(loop, arrivals);
+    mailbox.WithStats::enqueue(
+        caf::make_mailbox_element(nullptr, caf::make_message_id(), {}, Envelope(letter)), &loop);
+    meanwhile();
+  };
+  {
+    const Loop::Deferral deferral(collector, 10);
+    enqueue('a', [&] { std::thread([&] { enqueue('B', [] {}); }).join(); });
+  }
   BOOST_TEST(letters() == "aB");
 }
 
