@@ -32,13 +32,15 @@ constexpr Tables kTables = make_tables();
 #if defined(__x86_64__)
 constexpr std::size_t kStripeBytes = 128;
 
-/// For each byte of a checksum, what kStripeBytes zeros make of it.
+/// For each byte of a checksum, what kStripeBytes zeros make of it. That is linear, so only single
+/// bits pass through the zeros; all values would exceed clang's limit on the steps of a constant.
 constexpr auto kBehindStripe = [] {
   std::array<std::array<std::uint32_t, 256>, 4> t{};
-  for (std::uint32_t i = 0; i < 4 * 256; ++i) {
-    std::uint32_t crc = i % 256 << (8 * (i / 256));
+  for (std::uint32_t bit = 0; bit < 32; ++bit) {
+    std::uint32_t crc = 1U << bit;
     for (std::size_t n = 0; n < kStripeBytes; ++n) crc = (crc >> 8) ^ kTables[0][crc & 0xff];
-    t[i / 256][i % 256] = crc;
+    const std::size_t first = std::size_t{1} << bit % 8;
+    for (std::size_t i = 0; i < first; ++i) t[bit / 8][first + i] = t[bit / 8][i] ^ crc;
   }
   return t;
 }();
