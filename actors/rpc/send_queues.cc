@@ -7,6 +7,7 @@
 
 #include "actors/loop/envelope.h"
 #include "actors/loop/loop.h"
+#include "actors/process/clock.h"
 #include "actors/process/fail_points.h"
 #include "config/base/hex.h"
 
