@@ -7,7 +7,6 @@
 #include "actors/loop/envelope.h"
 #include "actors/messages/lifecycle.h"
 #include "actors/messages/requests.h"
-#include "kv/timing.h"
 
 namespace skald::actors {
 
@@ -17,10 +16,6 @@ RouteKeeperActor::RouteKeeperActor(caf::actor_config& config, NodeState& node)
       core_(node.epoch, node.ranges[static_cast<std::size_t>(StoreKind::dist)]) {}
 
 Handlers RouteKeeperActor::make_handlers() {
-  ticker_.emplace(loop().base(), timing::kClusterTickMs, [this] {
-    enter();
-    tick();
-  });
   return {[this](const RouteRequests& route_requests) {
             core_.on_route_requests(route_requests);
             carry_out();

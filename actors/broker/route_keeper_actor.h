@@ -2,10 +2,7 @@
 // per node. It runs on the loop of the dist store, so their requests and replies wake no thread.
 #pragma once
 
-#include <optional>
-
 #include "actors/loop/pinned.h"
-#include "actors/loop/ticker.h"
 #include "actors/state/node_state.h"
 #include "mqtt/broker/subscriptions/route_keeper.h"
 
@@ -19,7 +16,6 @@ class RouteKeeperActor final : public Pinned {
 
   const char* name() const override { return "route_keeper"; }
   Handlers make_handlers() override;
-  void on_exit() override { ticker_.reset(); }
 
  private:
   void tick();
@@ -27,7 +23,6 @@ class RouteKeeperActor final : public Pinned {
 
   NodeState& node_;
   broker::RouteKeeper core_;
-  std::optional<Ticker> ticker_;
 };
 
 }  // namespace skald::actors

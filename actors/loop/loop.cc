@@ -34,7 +34,6 @@ Loop::Loop(caf::actor_system& system, std::uint16_t index, std::string name)
   wake_event_ =
       event_new(base_, remote_jobs_.fd(), EV_READ | EV_PERSIST | EV_ET, &Loop::on_wake, this);
   SKALD_ASSERT(wake_event_ != nullptr && event_add(wake_event_, nullptr) == 0);
-  alarm_ = std::make_unique<Alarm>(base_, &Loop::on_wake, this);
 }
 
 Loop::~Loop() {
@@ -44,6 +43,8 @@ Loop::~Loop() {
   event_free(wake_event_);
   event_base_free(base_);
 }
+
+void Loop::add_alarm() { alarm_ = std::make_unique<Alarm>(base_, &Loop::on_wake, this); }
 
 void Loop::start() {
   thread_ = std::thread([this] { run(); });

@@ -41,6 +41,8 @@ class Loop final : public caf::execution_unit {
   Loop(const Loop&) = delete;
   Loop& operator=(const Loop&) = delete;
 
+  /// Spends a file descriptor on wake_within() and gather_for(). Call it before start().
+  void add_alarm();
   /// Starts the thread.
   void start();
   /// Ends the thread after the current round; jobs that are still queued are released without

@@ -215,6 +215,7 @@ class Node {
   /// Does the main thread's periodic work, and handles its messages. Returns the name of a core
   /// actor that has ended unexpectedly, or an empty string. Call it five times a second.
   std::string look() {
+    send_to(state_.route_keeper, Tick{});
     if (rules_.look()) {
       rules_.await_queues_of_sinks();
       run_sinks_and_bridges();
@@ -339,8 +340,8 @@ class Node {
     if (!is_stopping_) data_.look();
     // watch_counters() writes a file, so skip it during a stop: a hung disk would block the stop.
     if (network_ && !is_stopping_) membership_->watch_counters();
-    // Tick the route keeper more often during a stop. A closing session may be waiting for it to
-    // retry a request.
+    // Keep the route keeper ticking during a stop, when look() no longer does so. A closing session
+    // may be waiting for the route keeper to retry a request.
     if (is_stopping_) send_to(state_.route_keeper, Tick{});
     lifecycle_->tick(
         Clock::cluster_us(),
@@ -530,6 +531,7 @@ class Node {
       const auto number = static_cast<std::uint16_t>(kind);
       store_loops_.push_back(
           std::make_unique<Loop>(system_, number, std::string("store ") + store_name(kind)));
+      store_loops_.back()->add_alarm();
       caf::actor& store = state_.stores[number];
       store = spawn_store(*store_loops_.back(), state_, setup, core_.address());
       core_.watch(store);
@@ -591,6 +593,7 @@ class Node {
     std::vector<std::unique_ptr<Loop>> loops;
     for (std::size_t i = 0; i < capacity_.loops; ++i) {
       loops.push_back(std::make_unique<Loop>(system_, static_cast<std::uint16_t>(i)));
+      loops.back()->add_alarm();
       state_.loop_actors[i] = spawn_loop_actor(*loops.back(), state_);
       core_.watch(state_.loop_actors[i]);
     }

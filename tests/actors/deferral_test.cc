@@ -36,7 +36,10 @@ class Collector final : public Pinned {
 };
 
 struct World {
-  World() { loop.start(); }
+  World() {
+    loop.add_alarm();
+    loop.start();
+  }
   ~World() {
     caf::scoped_actor self(system);
     self->send_exit(collector, caf::exit_reason::user_shutdown);

@@ -95,6 +95,7 @@ class Member {
       BOOST_REQUIRE(setup->service->store().open({}).ok());
       setup->main = caf::actor(self_);
       loops_.push_back(std::make_unique<Loop>(system_, static_cast<std::uint16_t>(kind)));
+      loops_.back()->add_alarm();
       state_.stores[static_cast<std::size_t>(kind)] =
           spawn_pinned<StoreActor>(*loops_.back(), state_, setup);
     }
