@@ -117,9 +117,15 @@ def reset_all(cluster, without_counters):
         roll_back(cluster, index)
     for index in without_counters:
         os.remove(os.path.join(cluster.data(index), "COUNTERS"))
-    for index in (0, 1):
-        cluster.start(index)
-    cluster.wait()
+    # Each start raises their terms. If the third node had a higher one from a split vote, it would
+    # win an election, and all three would be ahead of each other.
+    for start in range(3):
+        for index in (0, 1):
+            if start:
+                cluster.kill(index)
+        for index in (0, 1):
+            cluster.start(index)
+        cluster.wait()
     for _ in range(20):
         retain(cluster.nodes[0], b"later")
 
