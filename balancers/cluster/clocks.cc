@@ -154,7 +154,11 @@ std::vector<std::int64_t> Clocks::times_of(const TimeReading& own,
 void Clocks::judge(const TimeReading& own) {
   const std::int64_t at_least_us = lower_median_of(times_of(own, &Answer::at_least_us));
   const std::int64_t at_most_us = lower_median_of(times_of(own, &Answer::at_most_us));
-  std::int64_t by_us = std::max(at_least_us, std::min<std::int64_t>(at_most_us, 0));
+  // If the voters confirm a jump, the node's own clock has measured it more exactly than their
+  // delayed answers can. Otherwise it would stay behind, and its delayed messages would come early.
+  const std::int64_t held_us = minus(own.held_us, 0);
+  const std::int64_t own_us = held_us <= at_least_us + minus(kToleranceUs, 0) ? held_us : 0;
+  std::int64_t by_us = std::max(at_least_us, std::min(at_most_us, own_us));
   if (!SKALD_GUARD(gossip::Guard::kMedianFollowed) && own.held_us == 0) by_us = 0;
 
   const std::uint64_t now_us = states_.environment.now_us();
