@@ -65,11 +65,16 @@ void NodeTime::step(std::uint64_t by_us) {
   ++steps_;
 }
 
+/// Stamps of other nodes may make up for most of a jump before its verdict. The rest must not wait
+/// for a gradual correction, or deadlines that this node sets meanwhile would come early.
 void NodeTime::correct(const TimeCorrection& correction) {
+  const bool is_unjudged = unjudged_until_us_ != 0;
   owed_us_ = correction.by_us;
-  if (owed_us_ > static_cast<std::int64_t>(timing::kMaxClockDifferenceMs * 1000))
+  if (owed_us_ >
+      (is_unjudged ? 0 : static_cast<std::int64_t>(timing::kMaxClockDifferenceMs * 1000)))
     step(static_cast<std::uint64_t>(owed_us_));
-  if (correction.forgets || held_us_ < timing::kClockJumpUs * time_scale_) held_us_ = 0;
+  const bool is_small = held_us_ < timing::kClockJumpUs * time_scale_;
+  if (correction.forgets || (is_small && (correction.is_verdict || !is_unjudged))) held_us_ = 0;
   if (correction.is_verdict || held_us_ == 0) unjudged_until_us_ = 0;
 }
 
