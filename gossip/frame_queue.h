@@ -37,7 +37,7 @@ struct Piece {
 
 class FrameQueue {
  public:
-  /// What each piece adds to a call besides its bytes. Counting it limits the small frames in one.
+  /// The size of a piece's header in a call. It limits the number of small frames in one call.
   static constexpr std::size_t kPieceOverhead = 32;
 
   /// The frames of one port.

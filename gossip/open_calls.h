@@ -31,7 +31,7 @@ class OpenCalls {
   static constexpr std::size_t kUnansweredCalls = 32;
   static constexpr std::size_t kUnansweredBytes = 128 << 10;
 
-  /// What leaves with one write.
+  /// The Returns and Finishes that this node sends with one write to the socket.
   struct Answers {
     std::vector<QuestionId> returns;
     std::vector<QuestionId> finishes;

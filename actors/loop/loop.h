@@ -77,7 +77,7 @@ class Loop final : public caf::execution_unit {
     Loop* loop_ = nullptr;      // null if nothing is deferred
     std::uint64_t for_us_ = 0;  // 0 for a sync
   };
-  /// What the senders of one actor know of each other.
+  /// The marks by which threads that send to one actor see each other's messages.
   struct Arrivals {
     std::atomic<std::uint32_t> urgent = 0;  ///< counts the messages that were not deferred
     std::atomic<bool> has_deferred = false;

@@ -105,7 +105,7 @@ class Requests {
   std::vector<std::pair<Requester, Replies>> for_requesters_;
 };
 
-/// What the requests of a loop count towards a full batch.
+/// The bytes that a loop's requests add to the store's batch (CommitInterval::kFullBytes).
 std::size_t weight(const std::vector<route::Router::Request>& requests);
 std::uint64_t id_of(const wire::Request& request);
 
