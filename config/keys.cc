@@ -82,8 +82,9 @@ constexpr std::string_view kForeign[] = {"refuse", "replace"};
 constexpr std::string_view kSocketAccess[] = {"everyone", "group"};
 constexpr std::string_view kProtocols[] = {"tcp", "tls", "ws", "wss"};
 constexpr std::string_view kClientCertificate[] = {"no", "optional", "required"};
-constexpr std::string_view kUserFrom[] = {"connect", "common_name", "dns_name",
-                                          "email",   "uri",         "fingerprint"};
+constexpr std::string_view kUserFrom[] = {"connect", "common_name", "dns_name",    "email",
+                                          "uri",     "fingerprint", "psk_identity"};
+constexpr std::string_view kPskFormats[] = {"", "hex", "text"};
 constexpr std::string_view kAnonymous[] = {"default", "allow", "always", "unrestricted"};
 constexpr std::string_view kBridgeProtocols[] = {"newest", "5", "3.1.1"};
 constexpr std::string_view kSinkFormats[] = {"json", "lines", "payload"};
@@ -170,6 +171,14 @@ constexpr Key kKeys[] = {
   {"listener", "revoked_file", in_listener<&Listener::revoked_file>, 0, kMaxPath, "",
    "PEM file with revocation lists for client certificates; SIGHUP reloads it and disconnects "
    "revoked clients; empty = none", {}},
+  {"listener", "psk_file", in_listener<&Listener::psk_file>, 0, kMaxPath, "",
+   "file with pre-shared keys, one `identity:key` a line; each client must then use one; a reload "
+   "disconnects the clients whose keys have left it; empty = none", {}},
+  {"listener", "psk_format", in_listener<&Listener::psk_format>, 0, 0, "",
+   "how `psk_file` writes its keys: in hex, as Mosquitto does, or as text, as EMQX and VerneMQ do",
+   kPskFormats},
+  {"listener", "psk_hint", in_listener<&Listener::psk_hint>, 0, 255, "",
+   "identity hint that TLS 1.2 sends to clients; empty = none", {}},
   {"listener", "user_from", in_listener<&Listener::user_from>, 0, 0, "",
    "source of the user name: CONNECT, or the client's certificate (its common name, or the first "
    "subject alternative name of the chosen kind); `fingerprint` admits only the certificates of "
@@ -194,6 +203,11 @@ constexpr Key kKeys[] = {
   {"listener", "origins", in_listener<&Listener::origins>, 0, 4096, "",
    "web sites whose pages may connect, as `https://example.org`, separated by spaces; empty = any",
    {}},
+  {"listener", "mount_point", in_listener<&Listener::mount_point>, 0, 1024, "",
+   "text in front of all topics and filters of this listener's clients, such as `plant1/`; they "
+   "do not see it, and cannot leave it; empty = none", {}},
+  {"listener", "auto_subscribe", in_listener<&Listener::auto_subscribe>, 0, 32, "FILTER",
+   "filters to which each client is subscribed when it connects, such as `cmd/${clientid}/#`", {}},
 
   {"mqtt", "allow_anonymous", in<kMqtt, &M::allow_anonymous>, 0, 1, "",
    "accept clients without a user name from other machines, too", {}, kReload},
@@ -339,6 +353,34 @@ constexpr Key kKeys[] = {
   {"auth", "http_remember_s", in<kAuth, &A::http_remember_s>, 0, 86'400, "s",
    "how long answers are cached; 0 = logins are not cached, and answers about topics for one "
    "second", {}, kReload},
+  {"auth", "sql_url", in<kAuth, &A::sql_url>, 0, 4096, "",
+   "database with logins or rights: `postgresql://USER@HOST/NAME`, `mysql://USER@HOST/NAME` or "
+   "`sqlite:///PATH`; empty = none", {}, kReload, Secret::in_url},
+  {"auth", "sql_password_file", in<kAuth, &A::sql_password_file>, 0, kMaxPath, "",
+   "file with the password for the database; empty = the one in `sql_url`", {}, kReload},
+  {"auth", "sql_ca_file", in<kAuth, &A::sql_ca_file>, 0, kMaxPath, "",
+   "CA certificates (PEM); if set, the database must use TLS, and prove its host name", {},
+   kReload},
+  {"auth", "sql_login", in<kAuth, &A::sql_login>, 0, 65'535, "",
+   "query for a user's `password_hash`, with the placeholders `${username}`, `${clientid}`, "
+   "`${password}` and `${peerhost}`; empty = the database admits nobody", {}, kReload},
+  {"auth", "sql_rights", in<kAuth, &A::sql_rights>, 0, 65'535, "",
+   "query for the rights of each client that has no rules of its own; empty = none", {}, kReload},
+  {"auth", "sql_superuser", in<kAuth, &A::sql_superuser>, 0, 65'535, "",
+   "query that returns a number above 0 for a user who may do everything; empty = none", {},
+   kReload},
+  {"auth", "sql_hash", in<kAuth, &A::sql_hash>, 0, 64, "",
+   "meaning of stored passwords that do not name their algorithm: `salted`, `unsalted`, "
+   "`pbkdf2:DIGEST:ITERATIONS` or `plain`; empty = `salted`", {}, kReload},
+  {"auth", "sql_role", in<kAuth, &A::sql_role>, 0, 1024, "",
+   "roles that decide the topics which no row of the database decides; empty = `none` if the "
+   "database has rights, or else `default_role`", {}, kReload},
+  {"auth", "sql_connections", in<kAuth, &A::sql_connections>, 1, 64, "",
+   "connections to the database, each with a thread; further logins wait", {}},
+  {"auth", "sql_timeout_ms", in<kAuth, &A::sql_timeout_ms>, 100, 60'000, "ms",
+   "time for the queries of one client; after it, the client is tried again", {}, kReload},
+  {"auth", "sql_refresh_s", in<kAuth, &A::sql_refresh_s>, 1, 86'400, "s",
+   "how often the rows of each connected client are read again", {}, kReload},
 
   {"admin", "bind", in<kAdmin, &D::bind>, 1, 64, "",
    "address of the HTTP endpoint; `/metrics`, `/livez` and `/readyz` ask for no password", {}},
@@ -542,6 +584,10 @@ constexpr Key kKeys[] = {
    "PEM file of the bridge's client certificate; empty = none", {}, kReload},
   {"bridge", "key_file", in_bridge<&B::key_file>, 0, kMaxPath, "",
    "PEM file of its private key; empty = in `certificate_file`", {}, kReload},
+  {"bridge", "psk_identity", in_bridge<&B::psk_identity>, 0, 255, "",
+   "identity for TLS with a pre-shared key, in place of certificates; empty = none", {}, kReload},
+  {"bridge", "psk", in_bridge<&B::psk>, 0, 1024, "", "that key, in hex", {}, kReload,
+   Secret::whole},
   {"bridge", "check_host", in_bridge<&B::check_host>, 0, 1, "",
    "the certificate of the other broker must be for the host in `addresses`", {}, kReload},
   {"bridge", "clean_start", in_bridge<&B::clean_start>, 0, 1, "",

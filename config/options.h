@@ -47,9 +47,19 @@ constexpr bool has_websocket(Protocol protocol) {
 
 /// Controls whether a TLS client must present a certificate.
 enum class ClientCertificate : std::uint8_t { no, optional, required };
-/// The source of a client's user name: its CONNECT packet, a field of its certificate, or the
-/// stored user that has the certificate's fingerprint.
-enum class UserFrom : std::uint8_t { connect, common_name, dns_name, email, uri, fingerprint };
+/// The source of a client's user name: its CONNECT packet, a field of its certificate, the stored
+/// user that has the certificate's fingerprint, or the identity of its pre-shared key.
+enum class UserFrom : std::uint8_t {
+  connect,
+  common_name,
+  dns_name,
+  email,
+  uri,
+  fingerprint,
+  psk_identity
+};
+/// How a file writes pre-shared keys. It cannot be guessed, because a text may look like hex.
+enum class PskFormat : std::uint8_t { unset, hex, text };
 
 /// Controls whether a listener admits clients that do not log in:
 /// * standard: as `[mqtt] allow_anonymous` says.
@@ -77,6 +87,9 @@ struct Listener {
   ClientCertificate client_certificate = ClientCertificate::no;
   std::string client_ca_file;
   std::string revoked_file;
+  std::string psk_file;
+  PskFormat psk_format = PskFormat::unset;
+  std::string psk_hint;
   UserFrom user_from = UserFrom::connect;
   bool cut_user_names = false;
   bool access_tokens = false;
@@ -85,6 +98,8 @@ struct Listener {
   std::string tenant;  ///< the only one whose clients it admits; empty: all
   std::string path;
   std::string origins;
+  std::string mount_point;
+  std::vector<std::string> auto_subscribe;
 
   bool operator==(const Listener&) const = default;
 };
@@ -162,6 +177,17 @@ struct AuthOptions {
   std::uint32_t http_requests = 32;
   std::uint32_t http_remember_s = 60;
   bool http_null_is_absent = false;
+  std::string sql_url;
+  std::string sql_password_file;
+  std::string sql_ca_file;
+  std::string sql_login;
+  std::string sql_rights;
+  std::string sql_superuser;
+  std::string sql_hash;
+  std::string sql_role;
+  std::uint32_t sql_connections = 8;
+  std::uint32_t sql_timeout_ms = 3000;
+  std::uint32_t sql_refresh_s = 60;
 
   bool operator==(const AuthOptions&) const = default;
 };
@@ -238,6 +264,8 @@ struct BridgeOptions {
   std::string ca_dir;
   std::string certificate_file;
   std::string key_file;
+  std::string psk_identity;
+  std::string psk;  // in hex
   bool check_host = true;
   bool clean_start = false;
   // 24 days, because ActiveMQ Artemis immediately ends sessions that request a longer expiry.

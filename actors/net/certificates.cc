@@ -283,6 +283,7 @@ std::string user_of(const SSL* connection, config::UserFrom from) {
   if (!certificate || SSL_get_verify_result(connection) != X509_V_OK) return {};
   switch (from) {
     case config::UserFrom::connect:
+    case config::UserFrom::psk_identity:
       return {};
     case config::UserFrom::common_name:
       return common_name_of(certificate.get());

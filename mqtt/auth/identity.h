@@ -21,7 +21,13 @@ inline constexpr std::string_view kDefaultTenant = "default";
 
 /// Special values of Identity::credential for clients that were not checked against a password
 /// hash. They tell how the client was authenticated.
-enum Voucher : std::uint64_t { kByCertificate = 1, kByToken = 2, kByService = 3 };
+enum Voucher : std::uint64_t {
+  kByCertificate = 1,
+  kByToken = 2,
+  kByService = 3,
+  kByDatabase = 4,
+  kByKey = 5,  ///< a pre-shared key of TLS
+};
 
 /// The value of `signed_ms` for a login that its source has just confirmed.
 inline constexpr std::uint64_t kNotSigned = UINT64_MAX;
