@@ -229,9 +229,12 @@ Result<std::string> AccountEditor::credential_in(const UserEdit& edit, const std
     const Result<std::string> claimed = claim(*print, key.substr(1));
     return claimed ? claimed : wrong(claimed.error().message);
   }
-  if (!edit.hash || edit.hash->empty()) return std::string();
+  // Django marks a user without a password by a "!".
+  if (!edit.hash || edit.hash->empty() || edit.hash->starts_with('!')) return std::string();
   const Result<PasswordHash> parsed = PasswordHash::parse(*edit.hash);
   if (!parsed) return wrong("is refused: " + parsed.error().message);
+  if (level_ < parsed->level())
+    return wrong("has a kind of hash that needs level 4; see `skald ctl level`");
   // All tenants share the threads that verify passwords.
   if (!only_tenant_.empty() && parsed->is_costly())
     return wrong("has a hash that is too slow for a tenant's token to set");

@@ -3,7 +3,7 @@ argon2 = dependency('libargon2')
 crypto = dependency('libcrypto')
 rhonabwy = dependency('librhonabwy')
 jansson = dependency('jansson')
-xcrypt = dependency('libxcrypt')  # for bcrypt
+xcrypt = dependency('libxcrypt')  # for bcrypt and crypt(3)
 gsasl = dependency('libgsasl')
 auth_lib = static_library('skald_auth',
   files('login_dialect.cc', 'operator_logins.cc',
@@ -13,7 +13,8 @@ auth_lib = static_library('skald_auth',
         'jwks_cache.cc', 'key_set.cc', 'load_directory.cc', 'login_answer.cc', 'login_memory.cc',
         'login_queue.cc', 'mosquitto_files.cc', 'password.cc', 'rights.cc', 'scram.cc',
         'scram_keyring.cc', 'service.cc', 'service_rights.cc', 'token.cc', 'bans.cc', 'role.cc',
-        'stored_user.cc', 'account_editor.cc'),
+        'stored_user.cc', 'account_editor.cc',
+        'foreign_hash.cc', 'password_functions.cc'),
   include_directories: root, implicit_include_directories: false,
   dependencies: [config, codec, topic, absl_hash, absl_map, argon2, crypto, gsasl, jansson,
     rhonabwy, records, xcrypt, budget])

@@ -82,7 +82,7 @@ BOOST_AUTO_TEST_CASE(what_is_no_hash) {
       "$",
       "$$$$$$",
       "$5$" + salt + "$" + long_hash,
-      "$argon2i$v=19$m=64,t=1,p=1$" + salt + "$" + hash,
+      "$argon2d$v=19$m=64,t=1,p=1$" + salt + "$" + hash,
       "$argon2id$v=16$m=64,t=1,p=1$" + salt + "$" + hash,
       "$argon2id$v=19$m=64,t=1$" + salt + "$" + hash,
       "$argon2id$v=19$m=64,t=0,p=1$" + salt + "$" + hash,
