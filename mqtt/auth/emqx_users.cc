@@ -1,17 +1,15 @@
 #include "mqtt/auth/emqx_users.h"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdlib>
 #include <map>
 #include <set>
 #include <utility>
 
 #include "config/base/text.h"
-#include "mqtt/auth/base64.h"
 #include "mqtt/auth/identity.h"
 #include "mqtt/auth/json.h"
-#include "mqtt/auth/password.h"
+#include "mqtt/auth/stored_hash.h"
 #include "mqtt/auth/stored_user.h"
 
 namespace skald::auth {
@@ -20,8 +18,6 @@ namespace {
 
 constexpr std::string_view kEmqxFields[] = {"user_id",  "password_hash", "salt",
                                             "password", "is_superuser",  "namespace"};
-constexpr std::pair<std::size_t, const char*> kDigestsBySize[] = {
-    {16, "md5"}, {20, "sha1"}, {28, "sha224"}, {32, "sha256"}, {48, "sha384"}, {64, "sha512"}};
 constexpr std::size_t kNamesInNote = 10;
 
 /// Spreadsheets begin a CSV file with a byte order mark.
@@ -64,33 +60,13 @@ std::vector<std::string> take_csv_line(std::string_view& text) {
   }
 }
 
-/// Empty if the text is not hexadecimal.
-std::string bytes_of_hex(std::string_view text) {
-  std::string decoded;
-  for (; text.size() >= 2; text.remove_prefix(2)) {
-    unsigned char byte = 0;
-    if (std::from_chars(text.data(), text.data() + 2, byte, 16).ptr != text.data() + 2) break;
-    decoded.push_back(static_cast<char>(byte));
-  }
-  return text.empty() ? decoded : std::string();
-}
-
 class EmqxReader {
  public:
   explicit EmqxReader(const EmqxOptions& options) : options_(options) {}
 
   Result<EmqxUsers> read(std::string_view text) {
-    const std::string& algorithm = options_.algorithm;
-    if (const auto words = pieces_of(algorithm, ':'); words.size() == 3 && words[0] == "pbkdf2") {
-      pbkdf2_.append("$pbkdf2-")
-          .append(words[1] == "sha" ? "sha1" : words[1])
-          .append("$")
-          .append(words[2]);
-    } else if (!algorithm.empty() && algorithm != "plain" && algorithm != "unsalted") {
-      return Error{
-          "--algorithm is plain, unsalted, or like pbkdf2:sha256:4096; bcrypt and salted MD5 or "
-          "SHA need no option"};
-    }
+    if (const Status known = check_hash_algorithm(options_.algorithm); !known)
+      return Error{"--algorithm is wrong: " + known.error().message};
     if (const Status done = is_json_list(text) ? read_json(text) : read_csv(text); !done)
       return done.error();
     for (const auto& [what, names] : notes_) {
@@ -194,8 +170,7 @@ class EmqxReader {
   }
 
   Status take_password(Fields& fields, EmqxUser& user) {
-    std::string_view hash = fields["password_hash"];
-    const std::string salt = options_.algorithm == "unsalted" ? "" : fields["salt"];
+    const std::string& hash = fields["password_hash"];
     user.password = fields["password"];
     if (hash.empty() == user.password.empty())
       return Error{"a user needs either password_hash or password"};
@@ -203,40 +178,23 @@ class EmqxReader {
       if (options_.algorithm.empty() || options_.algorithm == "plain") return {};
       return Error{"the password is in clear, so --algorithm has no use"};
     }
-    if (options_.algorithm != "plain") return take_hash(hash, salt, user);
-    if (hash.starts_with(salt)) {
-      hash.remove_prefix(salt.size());
-    } else if (hash.ends_with(salt)) {
-      hash.remove_suffix(salt.size());
+    if (options_.algorithm == "plain") {
+      user.password = plain_password(hash, fields["salt"]);
+      return user.password.empty() ? Error{"the password is empty"} : Status();
     }
-    user.password = hash;
-    return hash.empty() ? Error{"the password is empty"} : Status();
-  }
-
-  /// EMQX's salts look hexadecimal, but it hashes them as text.
-  Status take_hash(std::string_view hash, const std::string& salt, EmqxUser& user) {
-    const std::string raw = bytes_of_hex(hash);
-    const std::string tail = std::string("$") + base64(salt, false) + "$" + base64(raw, false);
-    const auto* digest =
-        std::ranges::find(kDigestsBySize, raw.size(), [](auto one) { return one.first; });
-    if (hash.starts_with("$2")) {
-      user.hash = hash;
-    } else if (!raw.empty() && !pbkdf2_.empty()) {
-      user.hash = pbkdf2_ + tail;
-    } else if (digest != std::end(kDigestsBySize)) {
-      const std::string name = digest->second;
-      user.hash = "$salted-" + name + tail;
-      notes_["hashes are taken as " + name + " (PBKDF2 looks the same, and needs --algorithm) for"]
+    const Result<PasswordHash> read = read_stored_hash(hash, fields["salt"], options_.algorithm);
+    if (!read) return read.error();
+    user.hash = read->text();
+    if (read->kind() == PasswordHash::Kind::salted) {
+      const std::string_view format = pieces_of(user.hash, '$').front();
+      notes_["hashes are taken as " + std::string(format.substr(format.find('-') + 1)) +
+             " (PBKDF2 looks the same, and needs --algorithm) for"]
           .push_back(user.login);
-    } else {
-      return Error{"password_hash is neither bcrypt nor a hexadecimal digest; see --algorithm"};
     }
-    const Result<PasswordHash> parsed = PasswordHash::parse(user.hash);
-    return parsed ? Status() : parsed.error();
+    return {};
   }
 
   const EmqxOptions& options_;
-  std::string pbkdf2_;  // the start of each hash; empty for other algorithms
   std::set<std::string> logins_;
   std::map<std::string, std::vector<std::string>> notes_;  // the users that each note is about
   EmqxUsers made_;

@@ -14,7 +14,7 @@ auth_lib = static_library('skald_auth',
         'login_queue.cc', 'mosquitto_files.cc', 'password.cc', 'rights.cc', 'scram.cc',
         'scram_keyring.cc', 'service.cc', 'service_rights.cc', 'token.cc', 'bans.cc', 'role.cc',
         'stored_user.cc', 'account_editor.cc',
-        'foreign_hash.cc', 'password_functions.cc'),
+        'foreign_hash.cc', 'password_functions.cc', 'stored_hash.cc'),
   include_directories: root, implicit_include_directories: false,
   dependencies: [config, codec, topic, absl_hash, absl_map, argon2, crypto, gsasl, jansson,
     rhonabwy, records, xcrypt, budget])

@@ -17,6 +17,7 @@
 
 #include "mqtt/auth/mosquitto_files.h"
 #include "mqtt/auth/rights.h"
+#include "mqtt/auth/stored_hash.h"
 #include "mqtt/topic/topic.h"
 #include "tests/fuzz/fault.h"
 
@@ -188,6 +189,10 @@ void check(std::string_view input) {
   parts.resize(std::clamp<std::size_t>(parts.size(), 3, 3 + kQuestionsMax));
   const auto accounts = parse_password_file("passwords", parts[0]);
   if (!accounts) check_message(accounts.error().message);
+  if (const Result<PasswordHash> hash = read_stored_hash(parts[0], parts[1], parts[2])) {
+    const Result<PasswordHash> again = PasswordHash::parse(hash->text());
+    if (!again || *again != *hash) fuzz::fault("the text of a hash is read differently");
+  }
   const Result<AccessList> list = parse_acl_file("acl", parts[0]);
   if (!list) return check_message(list.error().message);
   const Names names{parts[1], parts[2]};

@@ -118,6 +118,15 @@ void write_rights(const std::filesystem::path& root) {
   rights.add("pattern readwrite d/%c/+\npattern deny d/%u/#\n\0+\0x/y\0d/x/y\0d/+/z\0d/#"s);
   rights.add("pattern %u\ntopic #\ntopic deny $SYS/#\n\0$SYS\0c\0$SYS\0$SYS/a\0#\0+/a"s);
   rights.add("name:$6$c2FsdA==$aGFzaA==\n# comment\nt/n:$7$101$c2FsdA==$aGFzaA==\n"s);
+  const std::string hex(64, 'a');
+  for (const char* start :
+       {"", "scrypt:16:8:1$s$", "pbkdf2:sha1:9$s$", "{pbkdf2}", "pbkdf2_sha1$9$s$",
+        "{scrypt}$40801$c2FsdA==$", "PBKDF2$sha512$9$c2FsdA==$", "AQAAAAIAAYagAAAAEAAA",
+        "argon2$argon2i$v=19$m=8,t=1,p=1$c2FsdHNhbHQ$"})
+    rights.add(start + hex + "\0salt\0pbkdf2:sha:9"s);
+  for (const char* start :
+       {"$5$rounds=1000$salt$", "$y$j9T$salt$", "bcrypt_sha256$$2b$04$saltsaltsa"})
+    rights.add(start + std::string(43, '.'));
 }
 
 void write_proxy(const std::filesystem::path& root) {

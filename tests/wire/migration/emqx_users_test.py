@@ -140,7 +140,7 @@ def test_mistakes():
     with folder() as data, Node(arguments=("--port", "0", "--data", data)) as node:
         for text, why, *options in (
                 (good + "bob,a\n", "line 3: it does not have the 4 fields"),
-                (good + f"bob,{PASSWORD},,false\n", "line 3: password_hash is neither"),
+                (good + f"bob,{PASSWORD},,false\n", "line 3: not a password hash"),
                 (good + "bob,,,false\n", "line 3: a user needs"),
                 (good + f"bob,$2b$31${'e' * 53},,false\n", "from 4 to 16"),
                 (good + good[len(HEADER):], "named twice"),
