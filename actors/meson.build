@@ -7,8 +7,8 @@ log_sources = files('process/log.cc')  # a part of the library of net/, the lowe
 subdir('net')
 subdir('api')
 subdir('http')
-actors_dependencies = [config, net, admin, api, http_server, store, range, route, landscape,
-  liveness,
+actors_dependencies = [config, net, admin, api, page, http_server, store, range, route,
+  landscape, liveness,
   kv_wire, cluster_wire, mqtt_wire, balancers, gossip, auth, dist, inbox, retain, dispatch, session,
   tenant, broker, services, lifecycle, restore, problems, bridge, caf,
   curl, libevent, prometheus, spdlog, threads]

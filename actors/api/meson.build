@@ -10,9 +10,6 @@ page_files = custom_target('page_files', output: 'page_files.cc',
           'page/flows.js', 'page/form.js', 'page/plot.js', 'page/tree.js', 'page/trial.js',
           'page/plan.js', chart_js],
   command: [find_program('python3'), '@INPUT0@', '@OUTPUT@', '@INPUT@'])
-api_lib = static_library('skald_api',
-  files('arguments.cc', 'api_handler.cc', 'openapi.cc', 'page.cc', 'token_hash.cc',
-        'turns.cc'),
-  page_files, include_directories: root, implicit_include_directories: false,
-  dependencies: [config, operations, jansson, crypto], override_options: cold_unit)
-api = declare_dependency(link_with: api_lib, dependencies: [operations])
+page_lib = static_library('skald_page', files('page.cc'), page_files,
+  include_directories: root, implicit_include_directories: false, override_options: cold_unit)
+page = declare_dependency(link_with: page_lib)

@@ -28,7 +28,7 @@ const char* type_of(std::string_view path) {
 
 }  // namespace
 
-std::optional<actors::http::Response> page_response(std::string_view path) {
+std::optional<Response> page_response(std::string_view path) {
   if (path == "/") path = "/index.html";
   // All responses share one copy, because peers without a token may leave them unread.
   static const auto kTexts = [] {
@@ -39,7 +39,7 @@ std::optional<actors::http::Response> page_response(std::string_view path) {
   }();
   const auto found = kTexts.find(path);
   if (found == kTexts.end()) return std::nullopt;
-  return actors::http::Response{.type = type_of(path), .text = found->second, .headers = kPolicy};
+  return Response{.type = type_of(path), .text = found->second, .headers = kPolicy};
 }
 
 }  // namespace skald::api

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "actors/http/exchange.h"
+#include "mqtt/api/exchange.h"
 
 namespace skald::api {
 
@@ -19,6 +19,6 @@ const std::vector<PageFile>& page_files();
 
 /// Returns the response that serves the file at `path`, or nullopt if there is no such file. "/"
 /// stands for "/index.html".
-std::optional<actors::http::Response> page_response(std::string_view path);
+std::optional<Response> page_response(std::string_view path);
 
 }  // namespace skald::api

@@ -33,10 +33,13 @@
 #include <string>
 #include <string_view>
 
-#include "actors/http/exchange.h"
 #include "actors/net/listening_socket.h"
+#include "mqtt/api/exchange.h"
 
 namespace skald::actors::http {
+
+using api::Request;
+using api::Response;
 
 class Server {
  public:

@@ -9,10 +9,10 @@
 #include <memory>
 #include <string>
 
-#include "actors/api/api_handler.h"
 #include "actors/client/own_streams.h"
 #include "actors/http/server.h"
 #include "mqtt/admin/operations/topics.h"
+#include "mqtt/api/api_handler.h"
 #include "mqtt/client/operator_client.h"
 
 namespace skald::actors {

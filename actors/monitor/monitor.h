@@ -15,8 +15,6 @@
 #include <string_view>
 #include <vector>
 
-#include "actors/api/api_handler.h"
-#include "actors/api/turns.h"
 #include "actors/http/client.h"
 #include "actors/http/server.h"
 #include "actors/loop/pinned.h"
@@ -35,6 +33,8 @@
 #include "mqtt/admin/operations/topics.h"
 #include "mqtt/admin/statistics.h"
 #include "mqtt/admin/sys_topics.h"
+#include "mqtt/api/api_handler.h"
+#include "mqtt/api/turns.h"
 #include "mqtt/auth/token_uses.h"
 #include "mqtt/journal/buffer.h"
 

@@ -12,10 +12,10 @@
 #include <map>
 #include <optional>
 
-#include "actors/api/token_hash.h"
 #include "config/file.h"
 #include "config/keys.h"
 #include "config/load.h"
+#include "mqtt/api/token_hash.h"
 #include "tools/skald/authority_folder.h"
 #include "tools/skald/certificates.h"
 #include "tools/skald/files.h"

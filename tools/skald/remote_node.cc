@@ -8,13 +8,13 @@
 #include <memory>
 #include <utility>
 
-#include "actors/api/api_handler.h"
 #include "config/base/free_by.h"
 #include "config/base/hex.h"
 #include "config/base/release.h"
 #include "mqtt/admin/operations/admin_codec.h"
 #include "mqtt/admin/operations/overview.h"
 #include "mqtt/admin/operations/ranges.h"
+#include "mqtt/api/api_handler.h"
 
 namespace skald::tools {
 namespace {

@@ -7,11 +7,11 @@
 #include <cstdio>
 #include <string_view>
 
-#include "actors/api/token_hash.h"
 #include "actors/process/clock.h"
 #include "config/api_token.h"
 #include "config/base/hex.h"
 #include "config/keys.h"
+#include "mqtt/api/token_hash.h"
 
 namespace skald::tools {
 

@@ -1,2 +1,2 @@
 # A part of the test 'admin'.
-api_tests = files('arguments_test.cc', 'api_handler_test.cc', 'page_test.cc', 'turns_test.cc')
+page_tests = files('page_test.cc')

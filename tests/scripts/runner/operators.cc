@@ -7,11 +7,11 @@
 #include <cstdio>
 #include <iterator>
 
-#include "actors/api/api_handler.h"
 #include "actors/monitor/tenant_metrics.h"
 #include "config/file.h"
 #include "mqtt/admin/known_tenants.h"
 #include "mqtt/admin/statistics.h"
+#include "mqtt/api/api_handler.h"
 #include "tools/skald/node_link.h"
 
 namespace skald::script {
@@ -64,7 +64,7 @@ Outcome run_ctl(Nodes& nodes, sim::MqttNode& node, Lines words,
 
 Outcome run_http(sim::MqttNode& node, Words words, std::string body) {
   if (!node.is_up()) return {{}, "the node is down"};
-  actors::http::Request request;
+  api::Request request;
   if (const auto token = words.option("--token")) request.authorization = "Bearer " + *token;
   request.content_type = words.option("--type").value_or("application/json");
   request.method = words.next("the method");

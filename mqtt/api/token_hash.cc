@@ -1,4 +1,4 @@
-#include "actors/api/token_hash.h"
+#include "mqtt/api/token_hash.h"
 
 #include <openssl/sha.h>
 

@@ -11,18 +11,15 @@
 #include <string_view>
 #include <vector>
 
-#include "actors/api/arguments.h"
-#include "actors/http/exchange.h"
 #include "config/api_token.h"
 #include "mqtt/admin/operations/descriptor.h"
+#include "mqtt/api/arguments.h"
+#include "mqtt/api/exchange.h"
 #include "mqtt/auth/creations.h"
 #include "mqtt/auth/operator_logins.h"
 #include "mqtt/records/table.h"
 
 namespace skald::api {
-
-using actors::http::Request;
-using actors::http::Response;
 
 inline constexpr std::string_view kRoot = "/api/";
 /// The content type of `skald ctl --url`. Its requests are POSTs whose body is a query string, so

@@ -1,5 +1,5 @@
 // Tests the order in which waiting requests to the HTTP API begin.
-#include "actors/api/turns.h"
+#include "mqtt/api/turns.h"
 
 #include <boost/test/unit_test.hpp>
 

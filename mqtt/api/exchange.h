@@ -7,7 +7,7 @@
 
 #include "config/base/text.h"
 
-namespace skald::actors::http {
+namespace skald::api {
 
 struct Request {
   std::string method;
@@ -35,4 +35,4 @@ struct Response {
   std::string headers{};  ///< extra headers, each with its line break
 };
 
-}  // namespace skald::actors::http
+}  // namespace skald::api

@@ -1,5 +1,5 @@
 // Tests how the query string or body of an HTTP request is parsed into an admin::Question.
-#include "actors/api/arguments.h"
+#include "mqtt/api/arguments.h"
 
 #include <boost/test/unit_test.hpp>
 

@@ -1,4 +1,4 @@
-#include "actors/api/arguments.h"
+#include "mqtt/api/arguments.h"
 
 #include <jansson.h>
 

@@ -1,13 +1,13 @@
 // Tests the HTTP API's table of operations, and the role that a token needs for each operation.
-#include "actors/api/api_handler.h"
+#include "mqtt/api/api_handler.h"
 
 #include <boost/test/unit_test.hpp>
 
-#include "actors/api/openapi.h"
-#include "actors/api/token_hash.h"
 #include "mqtt/admin/operations/clients.h"
 #include "mqtt/admin/operations/queues.h"
 #include "mqtt/admin/operations/topics.h"
+#include "mqtt/api/openapi.h"
+#include "mqtt/api/token_hash.h"
 
 namespace skald::api::api_handler_test {
 namespace {

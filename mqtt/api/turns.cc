@@ -1,4 +1,4 @@
-#include "actors/api/turns.h"
+#include "mqtt/api/turns.h"
 
 #include <utility>
 

@@ -1,4 +1,4 @@
-#include "actors/api/openapi.h"
+#include "mqtt/api/openapi.h"
 
 #include <jansson.h>
 

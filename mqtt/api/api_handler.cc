@@ -1,4 +1,4 @@
-#include "actors/api/api_handler.h"
+#include "mqtt/api/api_handler.h"
 
 #include <jansson.h>
 #include <openssl/crypto.h>
@@ -7,9 +7,6 @@
 #include <memory>
 #include <utility>
 
-#include "actors/api/arguments.h"
-#include "actors/api/openapi.h"
-#include "actors/api/token_hash.h"
 #include "config/base/text.h"
 #include "config/sinks.h"
 #include "mqtt/admin/operations/admin_codec.h"
@@ -19,6 +16,9 @@
 #include "mqtt/admin/operations/set_up.h"
 #include "mqtt/admin/operations/streams.h"
 #include "mqtt/admin/operations/topics.h"
+#include "mqtt/api/arguments.h"
+#include "mqtt/api/openapi.h"
+#include "mqtt/api/token_hash.h"
 #include "mqtt/auth/confinement.h"
 #include "mqtt/auth/listed_names.h"
 #include "mqtt/queue/names.h"
