@@ -7,6 +7,7 @@
 #include "config/base/text.h"
 #include "config/filters.h"
 #include "config/secret.h"
+#include "config/shared_keys.h"
 #include "config/url.h"
 
 namespace skald::config {
@@ -33,6 +34,7 @@ class BridgeFaults {
       check_addresses(bridge);
       check_topics(bridge);
       check_tls(bridge);
+      check_key(bridge);
       check_state_topic(bridge.state_topic);
       if (!bridge.tenant.empty() && !is_tenant_key(bridge.tenant)) {
         add("tenant", "must be a tenant's name: letters, digits, _, - and .");
@@ -85,6 +87,23 @@ class BridgeFaults {
     if (!bridge.ca_file.empty()) add("ca_file", "needs tls = true");
     if (!bridge.ca_dir.empty()) add("ca_dir", "needs tls = true");
     if (!bridge.certificate_file.empty()) add("certificate_file", "needs tls = true");
+  }
+
+  void check_key(const BridgeOptions& bridge) {
+    if (bridge.psk_identity.empty()) {
+      if (!bridge.psk.empty()) add("psk", "needs psk_identity");
+      return;
+    }
+    if (!bridge.tls) add("psk_identity", "needs tls = true");
+    if (!(bridge.ca_file + bridge.ca_dir + bridge.certificate_file).empty())
+      add("psk_identity", "cannot be combined with ca_file, ca_dir or certificate_file");
+    // mqtt/setup/secrets.h checks such a key again, once it has put it in.
+    const bool is_elsewhere = bridge.psk == kHidden || bridge.psk.starts_with("${secret:");
+    if (bridge.psk.empty()) {
+      add("psk_identity", "needs psk");
+    } else if (!is_elsewhere && !key_in_hex(bridge.psk)) {
+      add("psk", "must be in hex");
+    }
   }
 
   void check_state_topic(const std::string& topic) {

@@ -58,7 +58,9 @@ std::string allowed(const Key& key) {
   if (type == "boolean") return "true or false";
   if (type == "choice") {
     std::string text = "one of";
-    for (const std::string_view choice : key.choices) text.append(" ").append(quoted(choice));
+    for (const std::string_view choice : key.choices) {
+      if (!choice.empty()) text.append(" ").append(quoted(choice));  // "" stands for no choice
+    }
     return text;
   }
   if (type == "list") {

@@ -175,14 +175,15 @@ constexpr Key kKeys[] = {
    "file with pre-shared keys, one `identity:key` a line; each client must then use one; a reload "
    "disconnects the clients whose keys have left it; empty = none", {}},
   {"listener", "psk_format", in_listener<&Listener::psk_format>, 0, 0, "",
-   "how `psk_file` writes its keys: in hex, as Mosquitto does, or as text, as EMQX and VerneMQ do",
-   kPskFormats},
+   "how `psk_file` writes its keys: in hex, as Mosquitto does, or as text, as EMQX and VerneMQ do; "
+   "`psk_file` needs it", kPskFormats},
   {"listener", "psk_hint", in_listener<&Listener::psk_hint>, 0, 255, "",
    "identity hint that TLS 1.2 sends to clients; empty = none", {}},
   {"listener", "user_from", in_listener<&Listener::user_from>, 0, 0, "",
    "source of the user name: CONNECT, or the client's certificate (its common name, or the first "
    "subject alternative name of the chosen kind); `fingerprint` admits only the certificates of "
-   "stored users, and needs no `client_ca_file`; a certificate replaces the password", kUserFrom},
+   "stored users, and needs no `client_ca_file`; `psk_identity` is the name of the client's "
+   "pre-shared key; a certificate or key replaces the password", kUserFrom},
   {"listener", "cut_user_names", in_listener<&Listener::cut_user_names>, 0, 1, "",
    "ignore a user name from its first `?` on, where AWS's SDKs append their version", {}},
   {"listener", "access_tokens", in_listener<&Listener::access_tokens>, 0, 1, "",

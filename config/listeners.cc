@@ -14,7 +14,7 @@ bool says_who(const Options& options, const Listener& listener) {
   return options.mqtt.allow_anonymous || listener.anonymous != Anonymous::standard ||
          !options.users.empty() || !options.auth.password_file.empty() ||
          !options.auth.token_file.empty() || !options.auth.token_jwks_url.empty() ||
-         !options.auth.http_url.empty() ||
+         !options.auth.http_url.empty() || listener.user_from == UserFrom::psk_identity ||
          (listener.client_certificate == ClientCertificate::required &&
           listener.user_from != UserFrom::connect);
 }
@@ -28,6 +28,7 @@ class Faults {
       const Listener& listener = options_.listeners[at_];
       check_address(listener);
       check_tls(listener);
+      check_keys(listener);
       check_clients(listener);
       check_forwarded_for(listener);
       if (!listener.tenant.empty() && !is_tenant_key(listener.tenant))
@@ -70,16 +71,34 @@ class Faults {
     }
   }
 
-  /// Checks that a TLS listener has a certificate. Rejects TLS settings on any other listener,
-  /// because they would wrongly suggest that its connections are encrypted.
+  /// Checks that a TLS listener has a certificate or keys. Rejects TLS settings on any other
+  /// listener, because they would wrongly suggest that its connections are encrypted.
   void check_tls(const Listener& listener) {
     if (has_tls(listener.protocol)) {
-      if (listener.certificate_file.empty()) add("protocol", "needs a certificate_file");
+      if (listener.certificate_file.empty() && listener.psk_file.empty())
+        add("protocol", "needs a certificate_file or a psk_file");
       return;
     }
     constexpr const char* kNoTls = "has no effect without protocol = \"tls\" or \"wss\"";
     if (!listener.certificate_file.empty()) add("certificate_file", kNoTls);
     if (listener.client_certificate != ClientCertificate::no) add("client_certificate", kNoTls);
+    if (!listener.psk_file.empty()) add("psk_file", kNoTls);
+  }
+
+  void check_keys(const Listener& listener) {
+    if (listener.psk_file.empty()) {
+      constexpr const char* kNoKeys = "has no effect without psk_file";
+      if (listener.psk_format != PskFormat::unset) add("psk_format", kNoKeys);
+      if (!listener.psk_hint.empty()) add("psk_hint", kNoKeys);
+      if (listener.user_from == UserFrom::psk_identity) add("user_from", "needs a psk_file");
+      return;
+    }
+    if (listener.psk_format == PskFormat::unset)
+      add("psk_file", "needs psk_format = \"hex\", as in Mosquitto, or \"text\", as in EMQX");
+    if (listener.client_certificate != ClientCertificate::no)
+      add("client_certificate", "cannot be combined with psk_file; give each its own listener");
+    if (listener.certificate_file.empty() && !listener.key_file.empty())
+      add("key_file", "has no effect without certificate_file");
   }
 
   void check_clients(const Listener& listener) {
@@ -93,7 +112,8 @@ class Faults {
     constexpr const char* kNotAsked = "has no effect without client_certificate";
     if (!listener.client_ca_file.empty()) add("client_ca_file", kNotAsked);
     if (!listener.revoked_file.empty()) add("revoked_file", kNotAsked);
-    if (listener.user_from != UserFrom::connect) add("user_from", kNotAsked);
+    if (listener.user_from != UserFrom::connect && listener.user_from != UserFrom::psk_identity)
+      add("user_from", kNotAsked);
   }
 
   void check_forwarded_for(const Listener& listener) {

@@ -137,6 +137,12 @@ std::optional<broker::ClientCertificate> ConnectionActor::certificate() const {
                                    net::validity_of(shown, {}).begins_s};
 }
 
+std::string ConnectionActor::psk_identity() const {
+  net::Introduction client;
+  transport_.introduce(client);
+  return client.key == nullptr ? "" : client.key->identity();
+}
+
 const char* ConnectionActor::why_untrusted() {
   return listener_.why_untrusted(transport_, trusted_version_);
 }

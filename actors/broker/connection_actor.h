@@ -51,6 +51,7 @@ class ConnectionActor final : public LightActor, private broker::ClientTransport
   std::size_t segment_bytes() const override { return transport_.segment_bytes(); }
   void introduce(broker::Peer& client, std::optional<std::string>& user) override;
   std::optional<broker::ClientCertificate> certificate() const override;
+  std::string psk_identity() const override;
   const char* why_untrusted() override;
   const char* failure() const override { return transport_.failure(); }
   bool has_ended() const override { return transport_.has_ended(); }

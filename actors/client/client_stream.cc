@@ -37,7 +37,9 @@ void ClientStream::connect(const config::BridgeOptions& options, const std::stri
     auto trust = net::load_trust({.ca_file = options.ca_file,
                                   .ca_dir = options.ca_dir,
                                   .certificate_file = options.certificate_file,
-                                  .key_file = options.key_file});
+                                  .key_file = options.key_file,
+                                  .psk_identity = options.psk_identity,
+                                  .psk = options.psk});
     if (!trust) return fail(trust.error().message);
     trust_ = std::move(*trust);
   }

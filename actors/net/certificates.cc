@@ -10,6 +10,7 @@
 #include <map>
 
 #include "actors/net/chain.h"
+#include "actors/net/psk.h"
 #include "actors/net/serial_number.h"
 #include "actors/net/tls_files.h"
 #include "config/base/free_by.h"
@@ -129,17 +130,20 @@ void configure(SSL_CTX* context) {
   SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS);
 }
 
+void warn_if_public(const std::string& file, const char* secret, Certificates& read) {
+  struct stat status {};
+  if (stat(file.c_str(), &status) == 0 && (status.st_mode & (S_IROTH | S_IWOTH)) != 0)
+    read.warnings.push_back(file + ": every user of this machine can read " + secret);
+}
+
 Status load_own(const config::Listener& listener, SSL_CTX* context, Certificates& read) {
+  if (listener.certificate_file.empty() && !listener.psk_file.empty()) return {};
   if (Status loaded = load_identity(listener.certificate_file, listener.key_file, context);
       !loaded) {
     return loaded;
   }
-  const std::string& key =
-      listener.key_file.empty() ? listener.certificate_file : listener.key_file;
-  struct stat status {};
-  if (stat(key.c_str(), &status) == 0 && (status.st_mode & (S_IROTH | S_IWOTH)) != 0) {
-    read.warnings.push_back(key + ": every user of this machine can read the private key");
-  }
+  warn_if_public(listener.key_file.empty() ? listener.certificate_file : listener.key_file,
+                 "the private key", read);
   add_chain(listener.certificate_file, read.expiries);
   if (!read.expiries.empty()) read.ends_s = std::ranges::min(read.expiries, {}, &Expiry::at_s).at_s;
   return {};
@@ -225,6 +229,13 @@ Result<Certificates> load_certificates(const config::Listener& listener) {
     return loaded.error();
   }
   if (Status loaded = load_clients(listener, read.context.get()); !loaded) return loaded.error();
+  if (!listener.psk_file.empty()) {
+    auto keys = read_shared_keys(listener);
+    if (!keys) return keys.error();
+    read.keys = std::make_shared<const config::SharedKeys>(std::move(*keys));
+    require_keys(read.context.get(), listener.psk_hint);
+    warn_if_public(listener.psk_file, "the pre-shared keys", read);
+  }
   const auto authorities = add_authorities(listener.client_ca_file, read.expiries);
   if (!listener.revoked_file.empty()) add_lists(listener.revoked_file, authorities, read.expiries);
   return read;

@@ -1,5 +1,5 @@
 // The TLS material of one listener, read from its files: certificates, key, client authority,
-// revocation list.
+// revocation list, pre-shared keys.
 #pragma once
 
 #include <openssl/ssl.h>
@@ -11,12 +11,14 @@
 
 #include "actors/net/expiries.h"
 #include "config/base/result.h"
+#include "config/key_claim.h"
 #include "config/options.h"
 
 namespace skald::actors::net {
 
 struct Certificates {
   std::shared_ptr<SSL_CTX> context;
+  std::shared_ptr<const config::SharedKeys> keys;  // null without a `psk_file`
   std::int64_t ends_s = 0;       // earliest expiry in the listener's own chain, since 1970
   std::vector<Expiry> expiries;  // of that chain, the clients' authorities and their lists
   std::vector<std::string> warnings;

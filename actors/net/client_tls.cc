@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <system_error>
 
+#include "actors/net/psk.h"
 #include "actors/net/tls_files.h"
 
 namespace skald::actors::net {
@@ -40,6 +41,11 @@ Result<std::shared_ptr<SSL_CTX>> load_trust(const TrustFiles& files) {
   SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
   SSL_CTX_set_options(context, SSL_OP_NO_COMPRESSION | SSL_OP_IGNORE_UNEXPECTED_EOF);
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
+  if (!files.psk_identity.empty()) {
+    const std::optional<std::string> key = config::key_in_hex(files.psk);
+    if (!key) return Error{"psk: must be in hex"};
+    return with_key(made, files.psk_identity, *key);
+  }
   if (const Status loaded = load_trusted(files, context); !loaded) return loaded.error();
   if (files.certificate_file.empty()) return made;
   const Status loaded = load_identity(files.certificate_file, files.key_file, context);

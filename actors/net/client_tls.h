@@ -16,6 +16,8 @@ struct TrustFiles {
   std::string ca_dir;            // a directory of CA certificates, prepared by `openssl rehash`
   std::string certificate_file;  // empty: present no client certificate
   std::string key_file;          // empty: the key is in certificate_file
+  std::string psk_identity{};    // if set, the key `psk` replaces all certificates
+  std::string psk{};             // in hex
 };
 
 /// Builds a context for TlsLayer from the current files. The error names the file.

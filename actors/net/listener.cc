@@ -44,8 +44,8 @@ Transport Listener::open(int fd) const {
   Transport transport(fd);
   if (options_.proxy) transport = Transport(fd, std::make_unique<ProxyLayer>(std::move(transport)));
   if (has_tls()) {
-    transport = Transport(
-        fd, std::make_unique<TlsLayer>(std::move(transport), context().get(), options_.user_from));
+    transport = Transport(fd, std::make_unique<TlsLayer>(std::move(transport), context().get(),
+                                                         options_.user_from, keys()));
   }
   if (config::has_websocket(options_.protocol)) {
     transport = Transport(fd, std::make_unique<WebSocketLayer>(std::move(transport), rules_));
@@ -60,10 +60,12 @@ bool Listener::is_proxy(const Peer& peer) const {
 
 const char* Listener::why_untrusted(const Transport& transport, std::uint32_t& version) const {
   const std::uint32_t newest = version_;
-  if (options_.client_ca_file.empty() || version == newest) return nullptr;
+  if ((options_.client_ca_file.empty() && options_.psk_file.empty()) || version == newest)
+    return nullptr;
   Introduction client;
   transport.introduce(client);
-  const char* const why = why_client_untrusted(client.tls, context().get());
+  const char* const why = client.key != nullptr ? client.key->why_untrusted(*keys())
+                                                : why_client_untrusted(client.tls, context().get());
   if (why == nullptr) version = newest;
   return why;
 }
@@ -75,7 +77,7 @@ Result<Certificates> Listener::read_certificates() const {
 void Listener::use(Certificates certificates) {
   for (const std::string& warning : certificates.warnings) log_warning("{}", warning);
   const std::lock_guard lock(mutex_);
-  certificates_ = std::move(certificates);
+  std::swap(certificates_, certificates);  // frees the old keys after the lock is released
   ++version_;
 }
 
@@ -87,6 +89,11 @@ std::int64_t Listener::certificate_ends_s() const {
 std::vector<Expiry> Listener::expiries() const {
   const std::lock_guard lock(mutex_);
   return certificates_.expiries;
+}
+
+std::shared_ptr<const config::SharedKeys> Listener::keys() const {
+  const std::lock_guard lock(mutex_);
+  return certificates_.keys;
 }
 
 std::shared_ptr<SSL_CTX> Listener::context() const {

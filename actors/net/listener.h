@@ -37,7 +37,7 @@ class Listener {
   std::shared_ptr<SSL_CTX> context() const;
   /// True if this peer is a trusted proxy, which may report its client's address.
   bool is_proxy(const Peer& peer) const;
-  /// Judges the client's certificate by the newest authorities and revocation lists; see chain.h.
+  /// Judges the client by the newest authorities, revocation lists (chain.h) or pre-shared keys.
   /// `version` begins as 0, and spares the work until these change. Call it on the connection's
   /// thread. Requires: `transport` comes from open(), and its handshake has ended.
   const char* why_untrusted(const Transport& transport, std::uint32_t& version) const;
@@ -52,6 +52,7 @@ class Listener {
 
  private:
   Listener(const config::Listener& options, config::Networks proxies);
+  std::shared_ptr<const config::SharedKeys> keys() const;
 
   const config::Listener options_;
   const config::Networks proxies_;

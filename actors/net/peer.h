@@ -8,6 +8,8 @@
 #include <string>
 #include <string_view>
 
+#include "config/key_claim.h"
+
 struct ssl_st;  // OpenSSL's SSL
 
 namespace skald::actors::net {
@@ -40,10 +42,11 @@ Peer client_behind(const Peer& proxy, const std::optional<Peer>& told);
 struct Introduction {
   Peer peer;
   bool from_proxy = false;  // the socket's peer is a trusted proxy
-  /// The user name from the client's certificate. If nullopt, the name in CONNECT is used instead.
+  /// The user name from the client's certificate or key. If nullopt, the name in CONNECT is used.
   /// An empty string means that the certificate lacks a name, and the client is refused.
   std::optional<std::string> user;
   const ssl_st* tls = nullptr;  // the TLS state, owned by the connection; null without TLS
+  const config::KeyClaim* key = nullptr;  // likewise; null on a listener without pre-shared keys
 };
 
 }  // namespace skald::actors::net

@@ -10,6 +10,7 @@
 
 #include "actors/net/certificates.h"
 #include "actors/net/encoded.h"
+#include "actors/net/psk.h"
 #include "config/base/assert.h"
 #include "config/endpoint.h"
 
@@ -38,9 +39,12 @@ Workspace& workspace() {
 
 }  // namespace
 
-TlsLayer::TlsLayer(Transport below, SSL_CTX* context, config::UserFrom user_from)
+TlsLayer::TlsLayer(Transport below, SSL_CTX* context, config::UserFrom user_from,
+                   std::shared_ptr<const config::SharedKeys> keys)
     : below_(std::move(below)), ssl_(SSL_new(context)), user_from_(user_from) {
   attach_bio();
+  if (keys) key_ = std::make_unique<config::KeyClaim>(std::move(keys));
+  SSL_set_app_data(ssl_, key_.get());
   SSL_set_accept_state(ssl_);
 }
 
@@ -121,7 +125,7 @@ Io TlsLayer::read(char* at, std::size_t size) {
     // close.
     if (io.size == 0 && io.status != Io::Status::waiting && SSL_is_server(ssl_) == 1 &&
         SSL_is_init_finished(ssl_) == 0 && BIO_number_read(SSL_get_rbio(ssl_)) > 0)
-      failure_ = "the client has broken off the TLS handshake";
+      set_failure("the client has broken off the TLS handshake");
     if (io.size == 0) return io;
     input_ = {space.received, io.size};
   }
@@ -146,6 +150,10 @@ std::size_t TlsLayer::decrypt(char* at, std::size_t size) {
   while (given < size) {
     std::size_t n = 0;
     const int result = SSL_read_ex(ssl_, at + given, size - given, &n);
+    if (key_ && !key_->is_proved() && (n > 0 || is_ready()) && !key_->accept(has_used_key(ssl_))) {
+      fail();
+      return 0;
+    }
     given += n;
     if (result == 1) continue;
     const int error = SSL_get_error(ssl_, result);
@@ -167,7 +175,17 @@ void TlsLayer::fail() {
   if (verified == X509_V_ERR_CRL_HAS_EXPIRED) reason = "the list in revoked_file has expired";
   if (verified == X509_V_ERR_UNABLE_TO_GET_CRL)
     reason = "revoked_file has no list of the certificate's authority";
-  failure_ = reason == nullptr ? "TLS failed" : reason;
+  if (verified == X509_V_ERR_APPLICATION_VERIFICATION)
+    reason = "it shows a certificate, so it does not know the psk_identity";
+  set_failure(reason == nullptr ? "TLS failed" : reason);
+}
+
+void TlsLayer::set_failure(const char* reason) {
+  const int code = ERR_GET_REASON(ERR_peek_error());
+  const bool is_mismatch =
+      end_ == Io::Status::failed &&
+      (code == SSL_R_BINDER_DOES_NOT_VERIFY || code == SSL_R_DECRYPTION_FAILED_OR_BAD_RECORD_MAC);
+  failure_ = key_ ? key_->explain(reason, is_mismatch) : reason;
 }
 
 Io TlsLayer::write(const iovec* pieces, std::size_t count) {
@@ -219,6 +237,8 @@ Io::Status TlsLayer::send_records() { return send_encoded(below_, workspace().re
 void TlsLayer::introduce(Introduction& client) const {
   below_.introduce(client);
   client.tls = ssl_;
+  client.key = key_.get();
+  if (key_ && user_from_ == config::UserFrom::psk_identity) client.user = key_->identity();
   if (user_from_ != config::UserFrom::connect && SSL_get0_peer_certificate(ssl_) != nullptr) {
     client.user = user_of(ssl_, user_from_);
   }

@@ -18,8 +18,9 @@ namespace skald::actors::net {
 class TlsLayer final : public Layer {
  public:
   /// Acts as the server. `context` holds the listener's certificates; a later reload does not
-  /// affect this connection.
-  TlsLayer(Transport below, SSL_CTX* context, config::UserFrom user_from);
+  /// affect this connection. With `keys`, the client must prove that it has one of them.
+  TlsLayer(Transport below, SSL_CTX* context, config::UserFrom user_from,
+           std::shared_ptr<const config::SharedKeys> keys = nullptr);
   /// Acts as a client of `host`, with a context from load_trust() (client_tls.h). Begins the
   /// handshake; write() may be called once is_ready(). With `check_host`, the certificate must name
   /// `host`.
@@ -49,6 +50,7 @@ class TlsLayer final : public Layer {
   std::size_t encrypt(const iovec* pieces, std::size_t count);
   bool encrypt_record(const char* bytes, std::size_t size);
   void fail();
+  void set_failure(const char* reason);
   Io::Status send_records();
 
   Transport below_;
@@ -59,6 +61,7 @@ class TlsLayer final : public Layer {
   // `done` while the connection is open. Once it is `ended` or `failed`, every read() returns it.
   Io::Status end_ = Io::Status::done;
   config::UserFrom user_from_ = config::UserFrom::connect;
+  std::unique_ptr<config::KeyClaim> key_;  // null unless the listener has pre-shared keys
   const char* failure_ = "";
 };
 

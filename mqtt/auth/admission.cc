@@ -44,7 +44,7 @@ Admission examine(const Directory& directory, const codec::Connect& connect, con
     return result;
   }
   if (origin.certified_user || origin.anonymous == config::Anonymous::unrestricted) {
-    result.identity = origin.certified_user ? directory.identify({.credential = kByCertificate,
+    result.identity = origin.certified_user ? directory.identify({.credential = origin.certified_by,
                                                                   .user = *origin.certified_user,
                                                                   .signed_ms = origin.certified_ms})
                                             : directory.unrestricted();

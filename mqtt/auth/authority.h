@@ -28,9 +28,10 @@ struct Origin {
   bool loopback = false;
   // How the client's listener treats anonymous clients.
   config::Anonymous anonymous = config::Anonymous::standard;
-  /// The user named by the client's certificate; no password is needed then. An empty string means
-  /// that the certificate names no user.
+  /// The user named by the client's certificate or pre-shared key; no password is needed then. An
+  /// empty string means that the certificate names no user.
   std::optional<std::string> certified_user{};
+  Voucher certified_by = kByCertificate;  ///< or kByKey
   /// If not empty, the client can only be the user with this StoredUser::fingerprint.
   std::string fingerprint{};
   std::uint64_t certified_ms = kNotSigned;  ///< the wall time from which its certificate is valid

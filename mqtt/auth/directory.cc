@@ -32,7 +32,8 @@ std::uint64_t hash_of(std::string_view text, std::uint64_t seed) {
 }
 
 bool is_vouched(std::uint64_t credential) {
-  return credential == kByCertificate || credential == kByToken || credential == kByService;
+  return credential == kByCertificate || credential == kByKey || credential == kByToken ||
+         credential == kByService;
 }
 
 }  // namespace
@@ -341,6 +342,7 @@ bool Directory::is_enabled(const Identity& identity) const {
 
 bool Directory::accepts(std::uint64_t voucher) const {
   if (voucher == kByCertificate) return files_->source.certified_users;
+  if (voucher == kByKey) return files_->source.keyed_users;
   if (voucher == kByToken) return files_->source.tokens != nullptr;
   return voucher == kByService && files_->source.login_service;
 }
@@ -351,11 +353,12 @@ IdentityRef Directory::identify(Claims claims) const {
   if (!claims.tenant) {
     bare_name = claims.user;
     // A name of the form "tenant/user" selects the tenant only if it comes from a certificate.
-    // Certificates are trusted with this because the operator's own CA signs them.
+    // Certificates are trusted with this because the operator's own CA signs them. So are
+    // pre-shared keys, which are in the operator's file.
     const Claims written = claims_of_login(bare_name);
     if (!written.tenant) {
       if (const Account* account = by_login(bare_name)) claims.tenant = account->identity->tenant;
-    } else if (claims.credential == kByCertificate) {
+    } else if (claims.credential == kByCertificate || claims.credential == kByKey) {
       claims.tenant = written.tenant;
       claims.user = written.user;
     }

@@ -64,6 +64,7 @@ struct DirectorySource {
   /// If set, a certificate can log in a user that has no account. Such a user is treated like an
   /// account that has no rules of its own.
   bool certified_users = false;
+  bool keyed_users = false;  ///< a listener takes users from the identities of pre-shared keys
   bool anonymous_listeners = false;     // some listener always admits anonymous clients
   bool unrestricted_listeners = false;  // some listener has `anonymous = "unrestricted"`
   // The rules for checking tokens. If null, tokens are treated as ordinary passwords.
@@ -169,8 +170,10 @@ class Directory {
   /// True if tokens or an HTTP login service are configured. These can introduce users of any
   /// tenant, with rules of their own.
   bool has_vouchers() const { return files_->source.tokens || files_->source.login_service; }
-  /// True if users without an account can log in, by certificate, token or HTTP service.
-  bool admits_unlisted() const { return files_->source.certified_users || has_vouchers(); }
+  /// True if users without an account can log in, by certificate, key, token or HTTP service.
+  bool admits_unlisted() const {
+    return accepts(kByCertificate) || accepts(kByKey) || has_vouchers();
+  }
   /// The identity of all anonymous clients.
   const IdentityRef& anonymous() const { return anonymous_; }
   /// The identity of all clients of unrestricted listeners; null if there is no such listener.

@@ -40,6 +40,7 @@ IdentityRef identity_by(const Directory& users, const std::string& login, std::s
       stored_credential(users, claims.tenant.value_or(std::string(kDefaultTenant)), claims.user);
   if (by != "password" && by != own.kind()) {
     claims.credential = by == "certificate" ? kByCertificate
+                        : by == "psk"       ? kByKey
                         : by == "token"     ? kByToken
                                             : kByService;
     return users.identify(std::move(claims));
@@ -71,13 +72,14 @@ Result<IdentityRef> supposed_identity(const Directory& users,
                                       const std::string& login, std::string_view by,
                                       std::uint64_t port) {
   IdentityRef identity = login == "-" ? users.anonymous() : nullptr;
-  for (const std::string_view one : {"password", "certificate", "token", "service"}) {
+  for (const std::string_view one : {"password", "certificate", "psk", "token", "service"}) {
     if (!identity && (by.empty() || by == one)) identity = identity_by(users, login, one);
   }
   if (!identity) {
-    return Error{by.empty()
-                     ? "there is no such user; - stands for an anonymous client"
-                     : "this user cannot log in that way: password, certificate, token or service"};
+    return Error{
+        by.empty()
+            ? "there is no such user; - stands for an anonymous client"
+            : "this user cannot log in that way: password, certificate, psk, token or service"};
   }
   const std::string_view print =
       stored_credential(users, identity->tenant, identity->user).fingerprint;
@@ -87,6 +89,9 @@ Result<IdentityRef> supposed_identity(const Directory& users,
     if (identity->credential == 0 && !print.empty())
       return certificate_in(print).empty() ? one.access_tokens
                                            : one.user_from == config::UserFrom::fingerprint;
+    const bool has_keys = one.user_from == config::UserFrom::psk_identity;
+    if (has_keys || identity->credential == kByKey)
+      return has_keys && identity->credential == kByKey;
     return one.anonymous != config::Anonymous::unrestricted &&
            (one.user_from != config::UserFrom::connect) == (identity->credential == kByCertificate);
   });
@@ -121,6 +126,7 @@ std::string login_words(const Directory& users, const Identity& identity) {
       (identity.credential == 0 || identity.credential == credential_of(own)))
     return std::string("by ") + own.kind();
   const std::string by = identity.credential == kByCertificate ? "by certificate"
+                         : identity.credential == kByKey       ? "by pre-shared key"
                          : identity.credential == kByToken     ? "by token"
                          : identity.credential == kByService   ? "by service"
                                                                : "by password";

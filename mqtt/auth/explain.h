@@ -23,7 +23,7 @@ Explanation explain(const Directory& users, const Identity& identity, Action act
                     std::string_view client_id, std::string_view topic);
 
 /// The identity that `login` would get, if its login brought no rules; "-" is anonymous. `by` is
-/// "password", "certificate", "token" or "service"; empty: the first of these that is possible.
+/// "password", "certificate", "psk", "token" or "service"; empty: the first that is possible.
 /// `port` is that of its listener; 0: the first that fits. `listeners` must outlive the result.
 Result<IdentityRef> supposed_identity(const Directory& users,
                                       const std::vector<config::Listener>& listeners,

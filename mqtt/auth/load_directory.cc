@@ -127,8 +127,11 @@ Result<DirectoryRef> load_directory(const config::Options& options, const ReadFi
   loader.source.certified_users =
       std::any_of(options.listeners.begin(), options.listeners.end(), [](const auto& listener) {
         return listener.user_from != config::UserFrom::connect &&
-               listener.user_from != config::UserFrom::fingerprint;
+               listener.user_from != config::UserFrom::fingerprint &&
+               listener.user_from != config::UserFrom::psk_identity;
       });
+  loader.source.keyed_users = std::ranges::count(options.listeners, config::UserFrom::psk_identity,
+                                                 &config::Listener::user_from) > 0;
   loader.source.anonymous_listeners = std::any_of(
       options.listeners.begin(), options.listeners.end(),
       [](const auto& listener) { return listener.anonymous != config::Anonymous::standard; });

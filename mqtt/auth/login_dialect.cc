@@ -15,6 +15,7 @@ void LoginDialect::translate(codec::Connect& connect, Origin& origin) const {
   if (const std::size_t end = cuts_user_names && name ? name->find('?') : std::string::npos;
       end != std::string::npos)
     end == 0 ? name.reset() : name->resize(end);
+  if (has_keys) origin.certified_by = kByKey;
   if (has_fingerprints && origin.certified_user) {
     name = std::exchange(origin.certified_user, std::nullopt);
     const Result<std::string> print = fingerprint_of_certificate(*name);

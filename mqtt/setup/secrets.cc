@@ -15,8 +15,9 @@ using config::kHidden;
 using config::text_in;
 
 constexpr std::string_view kReference = "${secret:";
-constexpr std::string_view kAddressKeys[] = {"type",       "url",     "addresses", "tls",
-                                             "check_host", "ca_file", "ca_dir",    "sasl"};
+constexpr std::string_view kAddressKeys[] = {"type",       "url",         "addresses", "tls",
+                                             "check_host", "ca_file",     "ca_dir",    "sasl",
+                                             "psk",        "psk_identity"};
 // The parameters of URLs, and the properties, that hold no secret and name no file or host.
 constexpr std::string_view kOfInfluxdb[] = {
     "db", "rp", "org", "orgID", "bucket", "precision", "no_sync", "consistency", "accept_partial"};

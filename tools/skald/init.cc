@@ -281,7 +281,8 @@ class InitFolder {
     if (!before) return before.error();
     const auto lacks = [&](config::Protocol protocol) {
       return std::ranges::none_of(before->listeners, [&](const config::Listener& listener) {
-        return listener.protocol == protocol && listener.user_from == config::UserFrom::connect;
+        return listener.protocol == protocol && listener.user_from == config::UserFrom::connect &&
+               listener.psk_file.empty();
       });
     };
     if (arguments_.passwords && lacks(config::Protocol::tls)) node.add_password_listener();

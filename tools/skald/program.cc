@@ -14,6 +14,7 @@
 
 #include "actors/cluster/balancer_library.h"
 #include "actors/net/node_certificates.h"
+#include "actors/net/psk.h"
 #include "actors/node/node.h"
 #include "actors/process/allocator.h"
 #include "actors/process/capacity.h"
@@ -180,6 +181,18 @@ skald::actors::Supervision supervision() {
   return found;
 }
 
+/// Prints the error of the first `psk_file` that has one.
+bool has_sound_keys(const skald::config::Options& options) {
+  for (const skald::config::Listener& listener : options.listeners) {
+    if (listener.psk_file.empty()) continue;
+    if (const auto keys = skald::actors::net::read_shared_keys(listener); !keys) {
+      std::fprintf(stderr, "%s\n", skald::config::escaped(keys.error().message).c_str());
+      return false;
+    }
+  }
+  return true;
+}
+
 /// Prints a warning for each sink whose secrets cannot be loaded, or whose queue would be lost in a
 /// restart. These problems do not keep the node from starting.
 void warn_of_sinks(const skald::config::Options& options) {
@@ -221,6 +234,7 @@ int run_node(const NodeArguments& arguments) {
       std::fprintf(stderr, "%s\n", skald::config::escaped(line).c_str());
     }
     if (!unreadable.empty()) return 1;
+    if (!has_sound_keys(loaded->options)) return 1;
     const skald::config::ClusterOptions& cluster = loaded->options.cluster;
     const auto certificates = skald::actors::net::load_node_certificates(
         cluster, skald::gossip::common_name(cluster.env, loaded->options.node.name));

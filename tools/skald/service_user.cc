@@ -24,7 +24,7 @@ std::set<std::string> files_of(const config::Options& options) {
   };
   for (const config::Listener& listener : options.listeners) {
     files.insert({listener.certificate_file, listener.key_file, listener.client_ca_file,
-                  listener.revoked_file});
+                  listener.revoked_file, listener.psk_file});
   }
   for (const config::BridgeOptions& bridge : options.bridges) {
     files.insert({bridge.ca_file, bridge.ca_dir, bridge.certificate_file, bridge.key_file});

@@ -191,6 +191,7 @@ Part LoopQueries::part(const ShowClient& question, const std::string& resume) {
     const ClientInfo& one = found.client.emplace_back(describe(connection));
     found.story.push_back(
         {one.since_ms, "connected", one.node, one.address, one.user, {}, {}, one.since_ms});
+    found.psk_identity = connection.psk_identity();
     if (const auto shown = connection.certificate()) {
       found.certificate.push_back(
           {shown->subject, shown->issuer, static_cast<std::uint64_t>(shown->ends_s) * 1000});

@@ -199,7 +199,8 @@ struct ClientDetail {
   bool more = false;                           ///< there are more subscriptions
   std::vector<CertificateInfo> certificate{};  ///< one element, if the client is connected with one
   std::vector<StoryEvent> story{};  ///< the newest first; also of a client without a session
-  SKALD_RECORD(scope, client, subscriptions, more, certificate, story)
+  std::string psk_identity{};       ///< of the pre-shared key with which the client is connected
+  SKALD_RECORD(scope, client, subscriptions, more, certificate, story, psk_identity)
 };
 
 struct ShowClient {
@@ -225,6 +226,7 @@ struct ShowClient {
     join_clients(whole.client, part.client, 1);
     join_stories(whole.story, part.story);
     if (whole.certificate.empty()) whole.certificate = std::move(part.certificate);
+    if (whole.psk_identity.empty()) whole.psk_identity = std::move(part.psk_identity);
     whole.more |=
         join(whole.subscriptions, part.subscriptions, &SubscriptionInfo::filter, rows_of(limit));
   }
@@ -254,6 +256,8 @@ struct ShowClient {
       facts.push_back({"certificate", config::escaped(shown.subject + ", by " + shown.issuer) +
                                           ", until " + time_text(shown.ends_ms) + " UTC"});
     }
+    if (!answer.psk_identity.empty())
+      facts.push_back({"psk identity", config::escaped(answer.psk_identity)});
     facts.push_back({"session", "ends " + expiry_of(one)});
     facts.push_back(
         {"queue", std::to_string(one.queued) + " waiting, " + size_text(one.queued_bytes)});

@@ -186,7 +186,8 @@ struct ListListeners {
     Rows rows = {{"NODE", "ADDRESS", "PROTOCOL", "TLS", "CERTIFICATE ENDS (UTC)", "PROXY"}};
     for (const ListenerInfo& one : answer.listeners) {
       rows.push_back({name_of(status, one.node), or_dash(one.address), or_dash(one.protocol),
-                      one.tls ? "yes" : "no", one.tls ? time_text(one.certificate_ends_ms) : "-",
+                      one.tls ? "yes" : "no",
+                      one.certificate_ends_ms != 0 ? time_text(one.certificate_ends_ms) : "-",
                       one.proxy ? "yes" : "no"});
     }
     return table(rows) + below(answer.scope, status, false);

@@ -94,7 +94,8 @@ struct ExplainPermission {
              kRequired},
             {"client_id", as_string(&client_id), "--client-id",
              "its client id; if absent, one that it may use"},
-            {"by", as_word(&by), "--by", "how it logs in: password, certificate, token or service"},
+            {"by", as_word(&by), "--by",
+             "how it logs in: password, certificate, psk, token or service"},
             {"port", between(&port, 0, UINT16_MAX), "--listener", "the port of its listener"}};
   }
   /// Requires: check() has passed.

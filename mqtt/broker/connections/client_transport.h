@@ -47,12 +47,14 @@ class ClientTransport {
   /// Requires: separate_segments() has returned true.
   virtual std::size_t segment_bytes() const { return 0; }
   /// Called when CONNECT has arrived. If there is a proxy, fills in the client address that it has
-  /// reported. If the listener takes user names from certificates and the client has one, fills in
-  /// that name, which may be empty.
+  /// reported. If the listener takes user names from certificates or keys, and the client has one,
+  /// fills in that name, which may be empty.
   virtual void introduce(Peer&, std::optional<std::string>&) {}
   /// The certificate that the client has shown, if any.
   virtual std::optional<ClientCertificate> certificate() const { return std::nullopt; }
-  /// Why the client's certificate is no longer trusted since the handshake: a literal, or null.
+  /// The identity of the pre-shared key that the client has proved to have; empty if none.
+  virtual std::string psk_identity() const { return {}; }
+  /// Why the client's certificate or key is no longer trusted: a literal, or null.
   virtual const char* why_untrusted() { return nullptr; }
   /// The reason for which the transport aborted the connection; empty if the connection just broke.
   virtual const char* failure() const { return ""; }

@@ -122,6 +122,7 @@ class Connection : public LoopClient, public TimingWheel::Timer {
   /// True if input is buffered: part of a packet, or whole packets that have to wait.
   bool has_input() const { return !input_.empty(); }
   std::optional<ClientCertificate> certificate() const { return transport_.certificate(); }
+  std::string psk_identity() const { return transport_.psk_identity(); }
   /// The time of the attach. Requires: the client was accepted.
   mqtt::TimeMs connected_ms() const { return (incarnation >> inbox::kIncarnationBits) / 1000; }
   /// The server's final authentication data, for CONNACK; empty if there was no AUTH exchange.
