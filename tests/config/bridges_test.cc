@@ -49,6 +49,18 @@ BOOST_AUTO_TEST_CASE(keys_that_could_not_work_are_refused) {
   BOOST_TEST(testing::load_text(bridge + "tls = true\nca_dir = '/ca'\nstate_topic = 'a/b'").ok());
 }
 
+BOOST_AUTO_TEST_CASE(a_key_needs_tls_and_an_identity_and_no_certificates) {
+  const std::string bridge = "[[bridge]]\nname = 'b'\naddresses = ['far']\ntopics = ['x']\n";
+  const std::string named = "tls = true\npsk_identity = 'i'\n";
+  for (const std::string& lines : std::vector<std::string>{
+           named, named + "psk = 'geheim'", named + "psk = '17'\nca_file = 'c'",
+           "tls = true\npsk = '17'", "psk_identity = 'i'\npsk = '17'"}) {
+    const Result<Loaded> loaded = testing::load_text(bridge + lines);
+    BOOST_TEST((!loaded && loaded.error().message.find("geheim") == std::string::npos), lines);
+  }
+  BOOST_TEST(testing::load_text(bridge + named + "psk = '17'").ok());
+}
+
 BOOST_AUTO_TEST_CASE(an_address_may_name_a_websocket) {
   const auto parsed = [](const char* text, bool tls) {
     const auto address = parse_bridge_address(text, tls);

@@ -21,6 +21,7 @@ std::string outcome(const std::string& listener) {
 BOOST_AUTO_TEST_CASE(listeners) {
   const std::string tls = "protocol = 'tls'\ncertificate_file = 'c'\n";
   const std::string checked = tls + "client_certificate = 'required'\nclient_ca_file = 'a'\n";
+  const std::string keyed = "protocol = 'tls'\npsk_file = 'k'\npsk_format = 'hex'\n";
   const struct {
     std::string listener;
     std::string result;
@@ -32,7 +33,18 @@ BOOST_AUTO_TEST_CASE(listeners) {
       // A listener on a public address needs access control. Identifying users by client
       // certificate meets that requirement.
       {checked + "user_from = 'common_name'\nbind = '0.0.0.0'", "loaded"},
-      {"protocol = 'wss'", "protocol = \"wss\": needs a certificate_file"},
+      {"protocol = 'wss'", "protocol = \"wss\": needs a certificate_file or a psk_file"},
+      {keyed + "user_from = 'psk_identity'\nbind = '0.0.0.0'", "loaded"},
+      {keyed + "certificate_file = 'c'\npsk_hint = 'h'", "loaded"},
+      {keyed + "client_certificate = 'required'\nclient_ca_file = 'a'",
+       "client_certificate = \"required\": cannot be combined with psk_file; give each its own "
+       "listener"},
+      {"protocol = 'tls'\npsk_file = 'k'",
+       "psk_file = \"k\": needs psk_format = \"hex\", as in Mosquitto, or \"text\", as in EMQX"},
+      {"psk_file = 'k'\npsk_format = 'hex'",
+       "psk_file = \"k\": has no effect without protocol = \"tls\" or \"wss\""},
+      {tls + "psk_hint = 'h'", "psk_hint = \"h\": has no effect without psk_file"},
+      {checked + "user_from = 'psk_identity'", "user_from = \"psk_identity\": needs a psk_file"},
       {"protocol = 'ws'\ncertificate_file = 'c'",
        "certificate_file = \"c\": has no effect without protocol = \"tls\" or \"wss\""},
       {tls + "client_certificate = 'optional'",

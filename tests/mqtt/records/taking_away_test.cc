@@ -33,6 +33,7 @@ class World {
     source_.allow_anonymous = random_.one_in(3);
     source_.users_meant = true;
     source_.certified_users = random_.one_in(2);
+    source_.keyed_users = random_.one_in(2);
     source_.login_service = random_.one_in(3);
     if (random_.one_in(2))
       source_.tokens = std::make_shared<const TokenRules>(KeySet(), TokenRules::Options{});
@@ -65,6 +66,11 @@ class World {
 
   /// Returns false if there was nothing to take.
   bool take_away(const std::string& what) {
+    if (what == "listener with keys") {
+      if (!std::exchange(source_.keyed_users, false)) return false;
+      files_ = *Directory::make(source_, files_.get());
+      return true;
+    }
     if (what == "user of a file") {
       if (source_.accounts.empty()) return false;
       if (source_.access_list && random_.one_in(2))
@@ -93,12 +99,12 @@ class World {
         std::make_shared<const GivenRules>(GivenRules{{{.publish = {{"u"}}}}, false});
     std::map<std::string, IdentityRef> all;
     const auto in_dialect = [&](std::string name, std::optional<std::string> password,
-                                std::optional<std::string> certificate = {}) {
+                                std::optional<std::string> certificate = {}, bool is_key = false) {
       codec::Connect connect;
       connect.user_name = name;
       connect.password = password;
       Origin origin{.address = {}, .loopback = true, .certified_user = certificate};
-      LoginDialect{true, true, true}.translate(connect, origin);
+      LoginDialect{true, true, !is_key, is_key}.translate(connect, origin);
       return examine(*now, connect, origin, true).identity;
     };
     for (const std::string& one : kCertificates)
@@ -106,6 +112,7 @@ class World {
     for (const std::string& one : kAccessTokens) all[one] = in_dialect(one, {});
     for (const std::string& login : kLogins) {
       all[login + " by a cut name"] = in_dialect(login + "?SDK", "next");
+      all[login + " by a key"] = in_dialect("bob", "secret", login, true);
       codec::Connect connect;
       connect.user_name = login;
       connect.password = "secret";
@@ -211,8 +218,10 @@ class World {
 };
 
 BOOST_AUTO_TEST_CASE(no_deletion_turns_a_refusal_into_a_permission) {
-  const Texts kinds = {"user", "tenant", "role", "last role", "user of a file"};
-  const Texts new_ways = {"fingerprint " + kCertificates[0], kAccessTokens[0], "ann by a cut name"};
+  const Texts kinds = {"user",      "tenant",         "role",
+                       "last role", "user of a file", "listener with keys"};
+  const Texts new_ways = {"fingerprint " + kCertificates[0], kAccessTokens[0], "ann by a cut name",
+                          "shop/ann by a key"};
   std::map<std::string, int> deletions;
   for (std::uint64_t seed = 1; seed <= 300; ++seed) {
     World world(seed);

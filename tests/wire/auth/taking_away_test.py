@@ -9,6 +9,7 @@ from tests.wire.auth.stored_users import node_with, pem_of, tls_listener
 from tests.wire.auth.tokens import SECRET, Issued, RsaKey, encode, token
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, folder, main, slow
+from tests.wire.listeners.keyed import AS_USER, HEX, Keyed
 from tests.wire.messages import quiet
 from tools.testbed import check, equal, until
 from tools.testbed.packets import NOT_AUTHORIZED, connect
@@ -93,6 +94,28 @@ def test_a_list_revokes_an_intermediate_and_an_expired_list_closes_nobody():
             node.hang_up()
             below.expect_end(NOT_AUTHORIZED)
             quiet(beside)
+
+
+@OWN
+def test_a_pre_shared_key_leaves_the_file_or_changes():
+    with Keyed(AS_USER, "", keys=f"stays:{HEX}\nleaves:{HEX}\nchanges:{HEX}\n") as node:
+        ways = [(version, port) for version in ("-tls1_2", "-tls1_3") for port in node.keyed]
+        stay, leave, change = ([node.device(version, identity=name, port=port)
+                                for version, port in ways]
+                               for name in ("stays", "leaves", "changes"))
+        before_login = [node.handshake(version, identity="leaves", port=port)
+                        for version, port in ways]
+        node.write_keys(f"stays:{HEX}\nchanges:17{HEX}\n")
+        node.hang_up()
+        for client in leave + change:
+            client.expect_end(NOT_AUTHORIZED)
+        for client in before_login:
+            equal(client.ask(connect("")).reason, NOT_AUTHORIZED)
+        for client in stay:
+            quiet(client)
+        node.wait_for_log("its key has left psk_file")
+        node.wait_for_log("its key has changed in psk_file")
+        node.device(identity="changes", key="17" + HEX)
 
 
 @OWN

@@ -44,6 +44,8 @@ EVERY_KEY = "".join([
           check_host=False, clean_start=True, session_expiry_s=9, keep_alive_s=9, max_inflight=9,
           retry_max_s=9, set_aside_after=9, outgoing_retain=False, tell_remote=True,
           state_topic="s", paused=True, **TLS),
+    table("bridge", name="keyed", addresses=["localhost:1"], topics=["k"], tls=True,
+          psk_identity="i", psk=SECRET.encode().hex(), paused=True),
     f'[backup]\ndirectory = "{PATH}"\ncommand = "echo {SECRET}"\ninterval_s = "1h"\nat = "01:00"\n'
     "keep = 2\nrate = 1\npaused = true\n"])
 
