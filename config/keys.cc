@@ -206,9 +206,11 @@ constexpr Key kKeys[] = {
    {}},
   {"listener", "mount_point", in_listener<&Listener::mount_point>, 0, 1024, "",
    "text in front of all topics and filters of this listener's clients, such as `plant1/`; they "
-   "do not see it, and cannot leave it; empty = none", {}},
+   "do not see it, and cannot leave it; it may have `${username}` and `${clientid}`; empty = none",
+   {}},
   {"listener", "auto_subscribe", in_listener<&Listener::auto_subscribe>, 0, 32, "FILTER",
-   "filters to which each client is subscribed when it connects, such as `cmd/${clientid}/#`", {}},
+   "filters to which each client is subscribed when it connects, such as "
+   "`cmd/${clientid}/# qos=1 retain_handling=1`", {}},
 
   {"mqtt", "allow_anonymous", in<kMqtt, &M::allow_anonymous>, 0, 1, "",
    "accept clients without a user name from other machines, too", {}, kReload},

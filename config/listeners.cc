@@ -5,6 +5,7 @@
 #include "config/accounts.h"
 #include "config/endpoint.h"
 #include "config/keys.h"
+#include "config/listener_topics.h"
 #include "config/networks.h"
 
 namespace skald::config {
@@ -31,6 +32,7 @@ class Faults {
       check_keys(listener);
       check_clients(listener);
       check_forwarded_for(listener);
+      check_topics(listener);
       if (!listener.tenant.empty() && !is_tenant_key(listener.tenant))
         add("tenant", "must be a tenant's name: letters, digits, _, - and .");
       if (const auto networks = Networks::parse(listener.proxy_from); !networks) {
@@ -124,6 +126,15 @@ class Faults {
       add("forwarded_for",
           "cannot be combined with `proxy`: such a proxy passes X-Forwarded-For on unchecked, so "
           "clients could forge it");
+    }
+  }
+
+  void check_topics(const Listener& listener) {
+    if (std::string what = mount_point_problem(listener.mount_point); !what.empty())
+      add("mount_point", std::move(what));
+    for (const std::string& entry : listener.auto_subscribe) {
+      if (const auto parsed = parse_auto_subscription(entry, listener.mount_point); !parsed)
+        add("auto_subscribe", "\"" + entry + "\" " + parsed.error().message);
     }
   }
 

@@ -6,6 +6,7 @@
 
 #include "config/filters.h"
 #include "mqtt/auth/filters.h"
+#include "mqtt/auth/placeholders.h"
 #include "mqtt/topic/streams.h"
 
 namespace skald::auth {
@@ -115,6 +116,12 @@ std::pair<std::string_view, std::string_view> group_and_filter(std::string_view 
 
 bool names_group(std::string_view filter) {
   return topic::is_shared(filter) || topic::is_stream(filter);
+}
+
+std::optional<std::string> with_names(std::string_view text, std::string_view user,
+                                      std::string_view client_id) {
+  std::size_t bad_at = 0;
+  return substituted(text, Dialect::emqx, user, client_id, bad_at);
 }
 
 bool has_unknown_placeholder(std::string_view text) {

@@ -29,6 +29,7 @@ broker_sources = files('sessions/attachments.cc', 'broker.cc', 'connections/conn
   'room/refusal.cc', 'room/storage_accounts.cc', 'publishing/publish_admission.cc',
   'sessions/leader_changes.cc', 'definitions/filter_watch.cc',
   'sessions/presence_messages.cc', 'publishing/presence_events.cc',
+  'connections/connection_topics.cc',
   'connections/evacuation.cc', 'publishing/backfills.cc', 'publishing/stand_ins.cc',
   'publishing/operator_publishes.cc',
   'assembly/loop_rules.cc',

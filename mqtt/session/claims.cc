@@ -19,7 +19,7 @@ Session::Offer Session::judge_claim(const mqtt::PublicationView& publication,
   }
   const auth::Decision right = right_to(publication.topic);
   if (right == auth::Decision::unknown) return Offer::later;
-  const codec::PublishHead head{.topic = publication.topic,
+  const codec::PublishHead head{.topic = unmounted(publication.topic),
                                 .forward_properties = publication.properties,
                                 .subscription_ids = delivery.subscription_ids,
                                 .message_expiry_s = remaining_expiry_s(publication.info, now_ms),
@@ -29,10 +29,10 @@ Session::Offer Session::judge_claim(const mqtt::PublicationView& publication,
       codec::publish_size(head, publication.payload.size(), version_) <= maximum_packet_size_;
   if (right == auth::Decision::allowed && fits) return Offer::taken;
   if (is_traced()) {
-    tell_tracer(
-        {.what = trace::What::passed_on,
-         .message = publication,
-         .reason = std::string("back to its group: ") + (fits ? kNotAuthorized : kTooLarge).words});
+    const Loss& why = is_outside(publication.topic) ? kOutside : fits ? kNotAuthorized : kTooLarge;
+    tell_tracer({.what = trace::What::passed_on,
+                 .message = publication,
+                 .reason = std::string("back to its group: ") + why.words});
   }
   return Offer::unwanted;
 }

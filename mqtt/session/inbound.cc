@@ -49,6 +49,8 @@ Session::Step Session::on_publish(const codec::Frame& frame, mqtt::TimeMs now_ms
     return fail(ReasonCode::message_rate_too_high, "more publishes a second than allowed");
   }
   if (!resolve_topic(publish)) return {Event::closed, 0};
+  if (is_mounted_ && !mount_publish(publish)) [[unlikely]]
+    return {Event::closed, 0};
   if (is_traced()) [[unlikely]]
     trace_publish(publish);
   if (publish.qos == QoS::exactly_once && !received_.insert(publish.packet_id)) {
@@ -217,9 +219,10 @@ ReasonCode Session::judge_topic(std::string_view topic) const {
       }
     }
   }
-  if (topic.front() != '$') return ReasonCode::success;
-  return topic::is_reserved(topic::destination_of(topic)) ? ReasonCode::not_authorized
-                                                          : ReasonCode::success;
+  if (topic.front() != '$' && !is_mounted_) return ReasonCode::success;
+  // Within a mount point, too, clients must be able to trust the reserved topics.
+  return topic::is_reserved(unmounted(topic::destination_of(topic))) ? ReasonCode::not_authorized
+                                                                     : ReasonCode::success;
 }
 
 /// A will must pass the same checks as a publish of its client [MQTT-3.2.2-13].

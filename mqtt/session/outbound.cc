@@ -201,6 +201,8 @@ inline void Session::count_delivery(const mqtt::PublicationView& publication,
 
 /// Counts and traces a message that the client will not get.
 void Session::lose(const Loss& why, const trace::Message& message) {
+  if ((&why == &kNotAuthorized || &why == &kWithheld) && is_outside(message.topic))
+    return lose(kOutside, message);
   ++counters_->dropped[why.reason];
   if (&why == &kWithheld) {
     workspace_->receive_rights->report_withheld(*this, message.topic);
@@ -220,7 +222,7 @@ void Session::lose(const Loss& why, const trace::Message& message) {
 /// Writes one PUBLISH. Returns false if it exceeds the client's Maximum Packet Size
 /// [MQTT-3.1.2-24].
 bool Session::send(WireForms& forms, const Delivery& delivery, QoS qos, std::uint16_t packet_id) {
-  if (is_v5() && (alias_maximum_out_ > 0 || !delivery.subscription_ids.empty())) {
+  if (is_mounted_ || (is_v5() && (alias_maximum_out_ > 0 || !delivery.subscription_ids.empty()))) {
     return send_special(forms, delivery, qos, packet_id);
   }
   const WireForms::Form& form = forms.get(is_v5(), packet_id != 0);
@@ -238,11 +240,12 @@ bool Session::send(WireForms& forms, const Delivery& delivery, QoS qos, std::uin
 }
 
 /// Like send(), but adds this receiver's own fields: subscription identifiers and topic alias.
+/// It also removes the mount point.
 bool Session::send_special(WireForms& forms, const Delivery& delivery, QoS qos,
                            std::uint16_t packet_id) {
   mqtt::PublicationView& publication = forms.publication();
   codec::PublishHead head{
-      .topic = publication.topic,
+      .topic = unmounted(publication.topic),
       .forward_properties = publication.properties,
       .subscription_ids = delivery.subscription_ids,
       .message_expiry_s = remaining_expiry_s(publication.info, forms.now_ms()),

@@ -12,6 +12,7 @@
 #include "mqtt/codec/utf8.h"
 #include "mqtt/session/persistent.h"
 #include "mqtt/session/session_write.h"
+#include "mqtt/topic/mount.h"
 #include "mqtt/topic/topic.h"
 
 namespace skald::session {
@@ -150,22 +151,26 @@ Session::Topics Session::topics_of(std::string_view in) const {
     std::string scratch;
     codec::DecodeError error;
     if (!codec::decode_publish(found.frame, version_, publish, scratch, error)) return {};
-    if (!publish.topic.empty()) return {true, {std::string(publish.topic)}};
     const bool is_set =
         aliases_ && publish.topic_alias != 0 && publish.topic_alias <= aliases_->in.size();
-    return {true, {is_set ? aliases_->in[publish.topic_alias - 1U] : std::string()}};
+    if (publish.topic.empty() && is_set) publish.topic = aliases_->in[publish.topic_alias - 1U];
+    Topics topics{true, {std::string()}};
+    topic::mount_name(mount_point(), publish.topic, topics.names.front());
+    return topics;
   }
   if (found.frame.type() != PacketType::subscribe) return {};
-  const auto decoded = codec::decode_control(found.frame, version_);
-  const auto* packet = std::get_if<codec::ControlPacket>(&decoded);
-  const auto* subscribe = packet ? std::get_if<codec::Subscribe>(packet) : nullptr;
-  Topics topics;
-  if (subscribe == nullptr) return topics;
+  auto decoded = codec::decode_control(found.frame, version_);
+  auto* packet = std::get_if<codec::ControlPacket>(&decoded);
+  if (packet == nullptr) return {};
+  mount_filters(*packet);
   // Leave out filters beyond the limit. They are refused anyway, so they need no permission lookup.
-  const std::size_t count =
-      std::min<std::size_t>(subscribe->entries.size(), limits_->max_filters_per_subscribe);
-  for (std::size_t i = 0; i < count; ++i) {
-    const codec::Subscribe::Entry& entry = subscribe->entries[i];
+  return topics_of(std::get<codec::Subscribe>(*packet), limits_->max_filters_per_subscribe);
+}
+
+Session::Topics Session::topics_of(const codec::Subscribe& subscribe, std::size_t most) {
+  Topics topics;
+  for (std::size_t i = 0; i < std::min(subscribe.entries.size(), most); ++i) {
+    const codec::Subscribe::Entry& entry = subscribe.entries[i];
     const topic::Filter parsed = topic::parse_filter(entry.filter);
     if (parsed.ok()) topics.names.emplace_back(parsed.filter);
     if (parsed.refusal == topic::Refusal::queue_without_filter)
@@ -282,6 +287,7 @@ Session::Step Session::on_control(const codec::Frame& frame, mqtt::TimeMs now_ms
   }
   const bool subscribe = std::holds_alternative<codec::Subscribe>(packet);
   if (subscribe || std::holds_alternative<codec::Unsubscribe>(packet)) {
+    mount_filters(packet);
     workspace_->control = std::move(packet);
     return {subscribe ? Event::subscribe : Event::unsubscribe, 0};
   }

@@ -117,6 +117,8 @@ class Session {
     std::vector<std::string> names;
   };
   Topics topics_of(std::string_view in) const;
+  /// The same for the first `most` filters of a decoded packet.
+  static Topics topics_of(const codec::Subscribe& subscribe, std::size_t most);
   /// After need_more, the minimum number of bytes that `receive` needs.
   std::size_t needed() const { return needed_; }
 
@@ -132,6 +134,25 @@ class Session {
   std::uint16_t packet_id() const { return workspace_->publish.packet_id; }
   // Contents of publish, subscribe, unsubscribe and auth events are in the Workspace until the next
   // receive() of any session of the loop.
+
+  // -- the mount point ----------------------------------------------------------------------------
+
+  /// Puts this text before the will's topic, and before all topics and filters that the client
+  /// sends. The client gets only topics within it, and without it. Requires: state connecting; call
+  /// it before use_limits(). A second call replaces the first.
+  void mount(std::string text);
+  /// Empty if the client has none.
+  std::string_view mount_point() const {
+    return is_mounted_ ? aliases_->mount_point : std::string_view();
+  }
+  /// True if the client has a mount point, and this topic or plain filter is not within it.
+  bool is_outside(std::string_view topic) const { return is_mounted_ && !is_within_mount(topic); }
+  /// The topic as the client knows it. One that is outside stays as it is.
+  std::string_view unmounted(std::string_view topic) const {
+    return is_outside(topic) ? topic : topic.substr(mount_point().size());
+  }
+  /// Puts the mount point into the filters of a SUBSCRIBE or UNSUBSCRIBE. receive() has done so.
+  void mount_filters(codec::ControlPacket& packet) const;
 
   // -- answers ------------------------------------------------------------------------------------
 
@@ -221,9 +242,10 @@ class Session {
   /// Call when a permission lookup has finished. Messages that waited for it proceed with the next
   /// flush.
   void rights_known() { awaits_rights_ = false; }
-  /// While the output is held, messages wait at their sources, where their expiry counts down.
-  void set_output_held(bool is_held) { is_output_held_ = is_held; }
-  bool is_output_held() const { return is_output_held_; }
+  /// While the output is held, messages wait at their sources, where their expiry counts down. Each
+  /// hold needs its own release.
+  void set_output_held(bool is_held) { is_held ? ++output_holds_ : --output_holds_; }
+  bool is_output_held() const { return output_holds_ != 0; }
   /// Nobody waits for a slow session. Unless it is slow only for `qos0`, it drops the messages of
   /// QoS 1 and 2 that its queue has no room for.
   void set_slow(bool slow, bool qos0 = false) {
@@ -467,8 +489,9 @@ class Session {
   const std::string& client_id() const { return client_id_; }
   std::string_view tenant() const { return tenant_; }
   const mqtt::Publisher& publisher() const { return publisher_; }
-  /// False if a message of this topic would be dropped for lack of rights.
+  /// False if a message of this topic would be dropped for lack of rights, or is outside.
   bool may_receive(std::string_view topic) const {
+    if (is_outside(topic)) return false;
     return !restricted_ ||
            workspace_->receive_rights->decide_delivery(*this, topic) != auth::Decision::denied;
   }
@@ -545,6 +568,7 @@ class Session {
   struct Aliases {
     std::vector<std::string> in;                          // [alias - 1], empty: unset
     absl::flat_hash_map<std::string, std::uint16_t> out;  // topic -> alias
+    std::string mount_point;  // kept here, so that a session without one is no larger
   };
 
   Step on_packet(const codec::Frame& frame, mqtt::TimeMs now_ms);
@@ -553,6 +577,8 @@ class Session {
   void hand_out(const codec::PublishView& publish, std::uint64_t sequence, mqtt::TimeMs now_ms);
   bool count_publish();
   bool resolve_topic(codec::PublishView& publish);
+  bool mount_publish(codec::PublishView& publish);
+  bool is_within_mount(std::string_view topic) const;
   bool awaits_ack(std::uint16_t packet_id) const;
   bool repeats_oldest(const codec::PublishView& publish) const;
   bool repeats_while_blocked(const codec::Frame& frame, std::string_view waiting,
@@ -567,6 +593,8 @@ class Session {
   Step on_control(const codec::Frame& frame, mqtt::TimeMs now_ms);
   Step on_connect(codec::Connect connect);
   auth::Decision right_to(std::string_view topic) {
+    if (is_outside(topic)) [[unlikely]]
+      return auth::Decision::denied;
     if (!restricted_) return auth::Decision::allowed;
     const auth::Decision decision = workspace_->receive_rights->decide_delivery(*this, topic);
     awaits_rights_ |= decision == auth::Decision::unknown;
@@ -655,13 +683,14 @@ class Session {
   bool waits_for_feed_ = false;
   Feeding feeding_ = Feeding::none;
   bool rate_held_ = false;  // the client may burst because we paused it; see too_fast()
-  bool slow_ = false;
-  bool slow_for_qos0_ = false;
+  bool slow_ : 1 = false;
+  bool slow_for_qos0_ : 1 = false;
+  std::uint8_t output_holds_ = 0;
   bool restricted_ = false;
   bool awaits_rights_ = false;  // a message waits for a permission lookup
   bool has_sent_claim_ = false;
   bool bridge_ : 1 = false;
-  bool is_output_held_ : 1 = false;
+  bool is_mounted_ : 1 = false;
   bool clean_start_ : 1 = true;
   bool expiry_was_zero_ : 1 = true;  // the CONNECT requested a session expiry of 0
   bool request_problem_information_ : 1 = true;

@@ -163,7 +163,7 @@ void Session::pass_over(Seq seq) {
 bool Session::is_behind_in_queue() const { return persistent_ && persistent_->out.behind(); }
 
 std::optional<Fetch> Session::take_fetch(mqtt::TimeMs now_ms) {
-  if (state_ != State::connected || !persistent_ || awaits_rights_ || is_output_held_)
+  if (state_ != State::connected || !persistent_ || awaits_rights_ || is_output_held())
     return std::nullopt;
   StoredFlow& out = persistent_->out;
   const std::size_t room = stored_output_bytes();

@@ -25,7 +25,7 @@ bool Session::may_take_slot(Source source) const {
 
 /// True if the output has room and at most `full_bytes`, or the source has its turn.
 bool Session::may_write(Source source, std::size_t full_bytes) {
-  if (is_output_held_) return false;
+  if (is_output_held()) return false;
   // Messages from an inbox follow the QoS 0 that is queued, unless that waits for a feed.
   const std::size_t ahead =
       output_.size() + (source == Source::own && first_feed() == 0 ? qos0_bytes() : 0);

@@ -50,6 +50,8 @@ struct Loss {
 inline constexpr Loss kNotAuthorized{mqtt::Drop::not_authorized,
                                      "the client has no right to the topic"};
 inline constexpr Loss kWithheld = kNotAuthorized;  // the same for a stored message
+inline constexpr Loss kOutside{mqtt::Drop::not_authorized,
+                               "the topic is outside the client's mount point"};
 inline constexpr Loss kQos0Slow{mqtt::Drop::qos0_slow,
                                 "the client takes messages too slowly, and this has QoS 0"};
 inline constexpr Loss kTooLarge{mqtt::Drop::too_large,
@@ -104,7 +106,8 @@ struct Workspace {
   std::uint64_t last_place = 0;     // the last Place in any session's queue
   std::string properties_scratch;
   std::string encode_scratch;
-  mqtt::TimeMs now_ms = 0;  // the loop's time, for the pauses of publishers
+  std::string topic_scratch;  // the topic of `publish`, if its client has a mount point
+  mqtt::TimeMs now_ms = 0;    // the loop's time, for the pauses of publishers
 };
 
 }  // namespace skald::session

@@ -179,8 +179,9 @@ void Connection::lost() {
 
 void Connection::process(std::string_view in) {
   processing_ = true;
-  while (!in.empty()) {
-    if (access_.service && !has_rights_for(in)) [[unlikely]]
+  while ((!subscribes_first_ || subscribe_automatically()) && !in.empty()) {
+    if (access_.service && session_.state() == Session::State::connected &&
+        !has_rights_for(session_.topics_of(in))) [[unlikely]]
       break;
     const Session::Step step = session_.receive(in, loop().now_ms);
     in.remove_prefix(step.consumed);
@@ -256,6 +257,9 @@ void Connection::overtaken() {
 void Connection::granted(const inbox::SessionState* state) {
   if (session_.state() != Session::State::connecting) return;
   host_.accept_session(*this, state);
+  // CONNACK waits for the automatic subscriptions, so that it promises them as a SUBACK would.
+  subscribes_first_ = peer_.listener != nullptr && !peer_.listener->auto_subscribe.empty();
+  if (subscribes_first_) hold_output();
   if (session_.keep_alive_s() == 0) transport_.probe();
   // The client of lwIP, which speaks only MQTT 3, disconnects when a segment ends within a topic.
   // Begin at once, because the kernel also merges small writes while the client's window is full.

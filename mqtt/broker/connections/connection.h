@@ -33,6 +33,10 @@ class Connection : public LoopClient, public TimingWheel::Timer {
   static constexpr std::size_t kReadSize = 64 * 1024;
   static constexpr std::size_t kCarryMax = 16 * 1024;
 
+  /// The packet id of the SUBSCRIBE with a listener's automatic subscriptions; clients cannot use
+  /// it. In place of a SUBACK, that packet gets a call of release_output().
+  static constexpr std::uint16_t kAutomaticSubscribe = 0;
+
   /// `host` and `transport` must outlive the connection.
   Connection(ConnectionHost& host, ClientTransport& transport, Peer peer);
 
@@ -86,7 +90,7 @@ class Connection : public LoopClient, public TimingWheel::Timer {
   /// Called when the HTTP permission service has answered. Resumes the work that waited for the
   /// answer: the will's check, the next packet, or deliveries.
   void rights_known();
-  /// Nothing is written to the client between these two calls, unless the session ends.
+  /// Nothing is written to the client between these two calls, unless the session ends. They nest.
   void hold_output();
   void release_output();
   /// Sends the last bytes that ConnectionHost::delays_goodbye() has held back.
@@ -196,7 +200,9 @@ class Connection : public LoopClient, public TimingWheel::Timer {
   void log_in();
   void on_verdict(const auth::ConnectVerdict& verdict);
   void enter();
-  bool has_rights_for(std::string_view in);
+  bool take_mount_point();
+  bool subscribe_automatically();
+  bool has_rights_for(const session::Session::Topics& topics);
   void forget_question();
   void read_on();
   void give_back_aside();
@@ -231,13 +237,14 @@ class Connection : public LoopClient, public TimingWheel::Timer {
   bool sent_enough_ : 1 = false;
   // True after the node has sent the client away, while its DISCONNECT may still come.
   bool awaits_disconnect_ : 1 = false;
-  bool kept_out_ : 1 = false;        // refused for now: CONNECT is retried when the timer fires
-  bool ended_early_ : 1 = false;     // the client has closed while its input still waits
-  bool awaits_rights_ : 1 = false;   // CONNECT or the next packet waits for the HTTP service
-  bool was_probe_ : 1 = false;       // see was_probe()
-  bool processing_ : 1 = false;      // process() is running, so a flush must not end the connection
-  bool whole_packets_ : 1 = false;   // each write is one segment, which must end with a packet
-  std::uint32_t aside_counted_ = 0;  // this connection's share of LoopState::input_aside
+  bool kept_out_ : 1 = false;       // refused for now: CONNECT is retried when the timer fires
+  bool ended_early_ : 1 = false;    // the client has closed while its input still waits
+  bool awaits_rights_ : 1 = false;  // CONNECT or the next packet waits for the HTTP service
+  bool was_probe_ : 1 = false;      // see was_probe()
+  bool processing_ : 1 = false;     // process() is running, so a flush must not end the connection
+  bool whole_packets_ : 1 = false;  // each write is one segment, which must end with a packet
+  bool subscribes_first_ : 1 = false;  // the listener's automatic subscriptions have yet to begin
+  std::uint32_t aside_counted_ = 0;    // this connection's share of LoopState::input_aside
   // Position in input_ up to which Session::receive_past_block() has scanned.
   std::size_t scan_ = 0;
   std::string input_;  // bytes that are not a whole packet yet, or that must wait

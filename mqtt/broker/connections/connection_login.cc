@@ -133,6 +133,7 @@ void Connection::on_verdict(const auth::ConnectVerdict& verdict) {
   if (loop().authority.must_end_old_credential(*identity()))
     return refuse(codec::ReasonCode::server_unavailable, End::server_busy,
                   "the end of the user's old credential is not stored yet");
+  if (!take_mount_point()) return;
   if (const codec::ReasonCode reason = host_.enter_tenant(*this); codec::is_error(reason)) {
     refuse(reason, end_of(reason), "a limit of the tenant");
     return;
@@ -159,7 +160,7 @@ void Connection::enter() {
   }
   const bool allowed = !will || loop().rights.decide(access_, auth::Action::publish, client_id(),
                                                      will->topic) == auth::Decision::allowed;
-  if (!allowed && will->topic.starts_with(topic::kBridgeStates)) {
+  if (!allowed && session_.unmounted(will->topic).starts_with(topic::kBridgeStates)) {
     // Drop the will, but admit the client, as Mosquitto does. Every Mosquitto bridge sets a will on
     // this $SYS topic, which even the ACL rule `topic readwrite #` does not cover.
     session_.drop_will();
@@ -237,11 +238,9 @@ void Connection::on_authenticated(const auth::ConnectVerdict& verdict) {
 
 // -- topics that an HTTP service decides about
 
-/// Asks the HTTP service whether the first packet in `in` is permitted. Returns false if input must
-/// wait for the answer, or if the connection has ended.
-bool Connection::has_rights_for(std::string_view in) {
-  if (session_.state() != Session::State::connected) return true;
-  const Session::Topics topics = session_.topics_of(in);
+/// Asks the HTTP service whether the topics of the next packet are permitted. Returns false if
+/// input must wait for the answer, or if the connection has ended.
+bool Connection::has_rights_for(const Session::Topics& topics) {
   if (topics.names.empty()) return true;
   if (session_.publish_blocked()) return false;  // ask once the client is unblocked
   std::vector<auth::TopicUse> uses;

@@ -132,7 +132,8 @@ void DirectMessages::await_answer(Connection& connection, const mqtt::Publicatio
   if (!topic) return;
   std::deque<Awaited>& awaited = enter(connection).awaited;
   if (awaited.size() == kOpenMax) awaited.pop_front();
-  awaited.push_back({message.info().sequence, std::string(*topic), loop_.now_ms + kAnswerMs,
+  std::string answer_topic = std::string(connection.session().mount_point()).append(*topic);
+  awaited.push_back({message.info().sequence, std::move(answer_topic), loop_.now_ms + kAnswerMs,
                      message.info().expiry_ms});
 }
 

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "config/problems/kinds.h"
+#include "config/queues.h"
 #include "kv/timing.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/connections/tenant_limits.h"
@@ -15,6 +16,7 @@
 #include "mqtt/broker/sessions/presence_messages.h"
 #include "mqtt/inbox/takeover_loop.h"
 #include "mqtt/presence_guards.h"
+#include "mqtt/queue/names.h"
 #include "mqtt/tenant/budget_guards.h"
 
 namespace skald::broker {
@@ -62,6 +64,20 @@ bool admits_will(LoopState& loop, Connection& connection) {
 
 inbox::Quota quota_of(const session::Limits& limits) {
   return {limits.max_queued_messages, limits.max_queued_bytes, limits.max_subscriptions};
+}
+
+/// True if the session was stored without the client's mount point, as its subscriptions show
+/// (design.md section 5). A queue's member is stored under the queue's id, which tells nothing.
+bool leads_out(LoopState& loop, const Connection& client, const inbox::SessionState& state) {
+  if (client.session().mount_point().empty()) return false;
+  return std::ranges::any_of(state.subscriptions, [&](const auto& one) {
+    const std::string_view topics = topic::topics_of(one.first);
+    const bool reads_queue =
+        topic::is_shared(one.first) &&
+        (topics.starts_with(config::kDeadLetters) ||
+         loop.dispatch.declared(client.identity()->tenant, queue::name_in(one.first)) != nullptr);
+    return !reads_queue && client.session().is_outside(topics);
+  });
 }
 
 /// Formats in hex to keep assigned client ids short: small devices have small CONNACK buffers.
@@ -385,6 +401,11 @@ void Attachments::grant(std::uint64_t session, const inbox::SessionState* state)
 void Attachments::on_state(const SessionStateFound& found) {
   const auto attaching = attaching_.find(found.session);
   if (attaching == attaching_.end()) return;
+  if (Connection& client = *attaching->second.connection;
+      found.state && leads_out(loop_, client, *found.state)) {
+    return client.refuse(ReasonCode::not_authorized, End::not_authorized,
+                         "the stored session has subscriptions outside the listener's mount point");
+  }
   if (found.state) return grant(found.session, &*found.state);
   // The session's state was not found: either a newer connection has taken the session, or the
   // range has changed its leader. In the second case, retry until the CONNECT times out.

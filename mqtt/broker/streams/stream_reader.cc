@@ -89,7 +89,7 @@ bool StreamReader::send_one(session::WireForms& forms, stream::Cursor& cursor) {
   const std::uint64_t claim = cursor.offset() * config::kMaxPartitions + index;
   if (offer == Session::Offer::taken) {
     if (!parsed_.prefix.empty())
-      message.topic = topic_.assign(parsed_.prefix).append(message.topic);
+      message.topic = topic_.assign(parsed_.prefix).append(session_.unmounted(message.topic));
     if (session_.is_v5()) {
       properties_ = message.properties;
       put_number(properties_, "ts", message.info.stamp_ms * 1000);

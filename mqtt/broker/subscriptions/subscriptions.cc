@@ -11,7 +11,9 @@
 #include "mqtt/broker/loop/changed_filter.h"
 #include "mqtt/broker/loop/guards.h"
 #include "mqtt/broker/subscriptions/sys_topic.h"
+#include "mqtt/codec/reasons.h"
 #include "mqtt/queue/names.h"
+#include "mqtt/topic/mount.h"
 
 namespace skald::broker {
 
@@ -77,6 +79,24 @@ bool stays_own_group(dispatch::Dispatch& dispatch, const Connection& client,
          has_subscription(client, filter);
 }
 
+/// Fits automatic subscriptions to those of a resumed session. They never lower a QoS, which could
+/// lose messages. Groups and streams have resumed by themselves, and owe no retained messages.
+void fit_to_session(const Connection& client, std::vector<codec::Subscribe::Entry>& entries) {
+  if (!client.persistent) return;
+  const auto& stored = client.persistent->subscriptions;
+  std::vector<codec::Subscribe::Entry> needed;
+  for (codec::Subscribe::Entry& entry : entries) {
+    std::string whole = entry.filter;
+    if (topic::topics_of(whole).empty()) expand(whole, stored);
+    if (const auto has = stored.find(whole); has != stored.end()) {
+      entry.options.qos = std::max(entry.options.qos, has->second.options.qos);
+      if (auth::names_group(whole) && entry.options == has->second.options) continue;
+    }
+    needed.push_back(std::move(entry));
+  }
+  entries = std::move(needed);
+}
+
 /// Appends `filter` to a comma-separated list for the log.
 void name(const std::string& filter, std::string& filters) {
   filters.append(filters.empty() ? "" : ",").append(filter);
@@ -97,7 +117,8 @@ void Subscriptions::change(Connection& from) {
 void Subscriptions::subscribe(Connection& from) {
   auto packet = std::get<codec::Subscribe>(std::move(loop_.workspace.control));
   Session& session = from.session();
-  const std::size_t most = session.limits().max_filters_per_subscribe;
+  const bool is_automatic = packet.packet_id == Connection::kAutomaticSubscribe;
+  const std::size_t most = is_automatic ? SIZE_MAX : session.limits().max_filters_per_subscribe;
   if (packet.entries.size() > most) {
     loop_.stats.refused(EventKind::out_of_tenant_resource, session.tenant(), from,
                         "filters in a SUBSCRIBE: " + std::to_string(packet.entries.size()) +
@@ -105,6 +126,11 @@ void Subscriptions::subscribe(Connection& from) {
   }
   const std::uint64_t key = ++last_pending_;
   PendingAck pending = pending_ack(from, packet.packet_id, false);
+  if (is_automatic) {
+    fit_to_session(from, packet.entries);
+    pending.automatic.emplace();
+    for (const auto& entry : packet.entries) pending.automatic->push_back(entry.filter);
+  }
   for (const auto& [name, value] : packet.user_properties) {
     if (name == StreamReaders::kStartProperty) pending.stream_start = value;
   }
@@ -224,6 +250,7 @@ void Subscriptions::acknowledge(Session& session, PendingAck pending) {
     if (is_refused) parts_.feeds.cancel(session.number, wants.wanted.filter);
     return is_refused;
   });
+  if (pending.automatic) finish_automatic(Connection::of(session), pending);
   session::Place place = pending.place;
   for (const WantsRetained& wants : pending.wants) {
     if (!is_sys(wants.wanted.filter)) parts_.feeds.start(session, wants.wanted, place);
@@ -232,7 +259,7 @@ void Subscriptions::acknowledge(Session& session, PendingAck pending) {
   loop_.stats.done(EventKind::sub_acked, session.tenant(), pending.filters, session.client_id());
   if (pending.to_operator) {
     pending.to_operator(pending.reasons.front());
-  } else {
+  } else if (!pending.automatic) {
     session.subscribed(pending.packet_id, std::move(pending.reasons), std::move(pending.why));
   }
   for (const WantsRetained& wants : pending.wants) {
@@ -241,6 +268,17 @@ void Subscriptions::acknowledge(Session& session, PendingAck pending) {
       parts_.feeds.give(session, value, wants.wanted);
     }
   }
+}
+
+/// No client hears of these refusals, so operators must see all of them.
+void Subscriptions::finish_automatic(Connection& client, const PendingAck& pending) {
+  for (std::size_t i = 0; i < pending.reasons.size(); ++i) {
+    const ReasonCode reason = pending.reasons[i];
+    if (!codec::is_error(reason) || reason == ReasonCode::not_authorized) continue;
+    loop_.rights.report_denial(client, auth::Action::subscribe, pending.automatic->at(i),
+                               codec::name(reason));
+  }
+  client.release_output();
 }
 
 // -- subscribing
@@ -296,6 +334,20 @@ ReasonCode Subscriptions::check_stream(Connection& from, std::string& filter, Pe
   return reason;
 }
 
+/// Reports the denial if so. The name of a queue or stream may stand for any topics, and an
+/// operator may give any filter. `present` is `filter` with the present topics of its source.
+bool Subscriptions::leaves_mount_point(Connection& from, const std::string& filter,
+                                       std::string_view present, PendingAck& pending) {
+  if (from.session().mount_point().empty()) return false;
+  const auto narrowed = pending.topics.find(filter);
+  const bool is_narrowed = narrowed != pending.topics.end() && !narrowed->second.empty();
+  if (!from.session().is_outside(is_narrowed ? narrowed->second : topic::topics_of(present)))
+    return false;
+  pending.why = "its topics are outside the listener's mount point";
+  loop_.rights.report_denial(from, auth::Action::subscribe, present, pending.why.c_str());
+  return true;
+}
+
 void Subscriptions::hint_at_presence(const Session& session, std::string_view filter) {
   constexpr mqtt::TimeMs kHintEveryMs = 10'000;
   const bool wants_state =
@@ -322,7 +374,7 @@ ReasonCode Subscriptions::subscribe_one(Connection& from, codec::Subscribe::Entr
                                         std::uint32_t subscription_id, AckEntry ack,
                                         PendingAck& pending) {
   Session& session = from.session();
-  if (entry.filter.starts_with("$exclusive/")) {
+  if (entry.filter.starts_with(topic::kExclusive)) {
     loop_.rights.report_denial(from, auth::Action::subscribe, entry.filter,
                                "exclusive subscriptions are not supported; use an ordered queue");
     return ReasonCode::topic_filter_invalid;
@@ -361,6 +413,7 @@ ReasonCode Subscriptions::subscribe_one(Connection& from, codec::Subscribe::Entr
       judge(from, present, present == entry.filter ? parsed : topic::parse_filter(present),
             subscription_id, pending.to_operator != nullptr);
   if (judged != ReasonCode::success) return judged;
+  if (leaves_mount_point(from, entry.filter, present, pending)) return ReasonCode::not_authorized;
   const std::size_t bytes = entry.filter.size() + session.client_id().size();
   if (!loop_.accounts.paces_request(session.tenant(), bytes, tenant::Place::everywhere)) {
     loop_.stats.refused(EventKind::out_of_tenant_resource, session.tenant(), from,

@@ -106,6 +106,8 @@ class Subscriptions {
     std::map<std::string, std::string> topics{};  // queue::Membership::topics, by stored filter
     std::string stream_start{};                   // see StreamReaders::kStartProperty
     std::string why{};  // the Reason String for a refused subscription to a stream
+    /// The filters, if they are a listener's automatic subscriptions, which get no SUBACK.
+    std::optional<std::vector<std::string>> automatic{};
 
     /// True if the client's later publishes wait for the ack. They must find a new route, and must
     /// not find the old route of a persistent session.
@@ -131,6 +133,9 @@ class Subscriptions {
   codec::ReasonCode judge(Connection& from, std::string_view filter, const topic::Filter& parsed,
                           std::uint32_t subscription_id, bool by_operator);
   codec::ReasonCode check_stream(Connection& from, std::string& filter, PendingAck& pending);
+  void finish_automatic(Connection& client, const PendingAck& pending);
+  bool leaves_mount_point(Connection& from, const std::string& filter, std::string_view present,
+                          PendingAck& pending);
   void hint_at_presence(const session::Session& session, std::string_view filter);
   codec::ReasonCode subscribe_one(Connection& from, codec::Subscribe::Entry& entry,
                                   std::uint32_t subscription_id, AckEntry ack, PendingAck& pending);
