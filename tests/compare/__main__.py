@@ -13,7 +13,7 @@ import time
 from tools.testbed import PATIENCE, ROOT, Node, WireError
 
 from . import accepted, script
-from .brokers import TARGETS, Mosquitto, find_mosquitto
+from .brokers import TARGETS, Broker, Mosquitto, find_mosquitto
 from .comparison import compare
 from .generator import generate
 from .player import Player
@@ -46,6 +46,8 @@ def arguments():
                         help="to shorten the first difference of each kind (default: %(default)s)")
     parser.add_argument("--out", default=os.path.join(ROOT, "build", "compare"), metavar="DIR",
                         help="for the scripts that show a difference (default: build/compare)")
+    parser.add_argument("--mount-point", default="", metavar="TEXT",
+                        help="most clients use a listener with it; needs Mosquitto 2.0.20")
     parser.add_argument("--verbose", action="store_true", help="print accepted differences, too")
     return parser.parse_args()
 
@@ -195,6 +197,7 @@ def main():
         print("mosquitto is not installed")
         return 1
     Node.program = os.path.abspath(args.program)
+    Broker.mount_point = args.mount_point
     campaigns = [Campaign(target, args) for target in args.on]
     asyncio.run(run_all(campaigns))
     for one in campaigns:

@@ -2,6 +2,7 @@
 is a cluster. Processes are started on the main thread, because they end with their thread."""
 import asyncio
 import getpass
+import json
 import math
 import os
 import shutil
@@ -16,18 +17,30 @@ def find_mosquitto():
     return shutil.which("mosquitto", path=os.environ.get("PATH", "") + ":/usr/sbin")
 
 
-class SingleBroker:
+class Broker:
+    """With a `mount_point`, each node has a second listener with it."""
+
+    mount_point = ""
+    mounts_unsubscribe = True
+    longest_wait_s = math.inf
+
+    def mounted_listener(self, port):
+        """For Skald's file."""
+        return (f'[[listener]]\nbind = "127.0.0.1"\nport = {port}\n'
+                f"mount_point = {json.dumps(self.mount_point)}\n") if self.mount_point else ""
+
+
+class SingleBroker(Broker):
     """One process with its data in a folder. A subclass has `launch()`."""
 
     cluster = False
-    longest_wait_s = math.inf
 
     def __init__(self):
         self.folder = self.server = None
-        self.own_port = free_ports(1)[0]
+        self.own_port, self.mounted_port = free_ports(2)
 
-    def port(self, _node):
-        return self.own_port
+    def port(self, _node, mounted):
+        return self.mounted_port if mounted else self.own_port
 
     async def open(self):
         self.folder = tempfile.TemporaryDirectory(prefix="skald-compare-")
@@ -55,6 +68,7 @@ class Mosquitto(SingleBroker):
     """
 
     longest_wait_s = 0.2  # no script starts a timer of Mosquitto
+    mounts_unsubscribe = False
 
     def __init__(self, cluster):
         super().__init__()
@@ -66,6 +80,9 @@ class Mosquitto(SingleBroker):
             file.write(f"user {getpass.getuser()}\nlistener {self.own_port} 127.0.0.1\n"
                        "allow_anonymous true\nset_tcp_nodelay true\nmax_queued_messages 0\n"
                        f"persistence true\npersistence_location {self.folder.name}/\n")
+            if self.mount_point:
+                file.write(f"listener {self.mounted_port} 127.0.0.1\n"
+                           f"mount_point {self.mount_point}\n")
         self.server = Server([find_mosquitto(), "-c", path], self.own_port)
         await asyncio.to_thread(self.server.wait_for_log, "mosquitto version .* running")
         return self.server
@@ -87,25 +104,26 @@ class SkaldNode(SingleBroker):
         self.loops = loops
 
     async def launch(self):
-        config = NodeConfig(self.folder.name, 1, port=self.own_port, bind="127.0.0.1")
+        config = NodeConfig(self.folder.name, 1, port=self.own_port, bind="127.0.0.1",
+                            preamble=self.mounted_listener(self.mounted_port))
         config.write()
         self.server = Node(self.loops, arguments=("--config", config.path), wait=False)
         await asyncio.to_thread(self.server.wait_until_it_serves, 3 * PATIENCE)
         return self.server
 
 
-class SkaldCluster:
+class SkaldCluster(Broker):
     cluster = True
-    longest_wait_s = math.inf
 
     def __init__(self):
-        self.nodes = None
+        self.nodes, self.mounted_ports = None, free_ports(NODES)
 
-    def port(self, node):
-        return self.nodes.nodes[node].port
+    def port(self, node, mounted):
+        return (self.mounted_ports if mounted else self.nodes.public)[node]
 
     async def open(self):
-        self.nodes = Cluster(NODES, loops=1, start=False, admin=True)
+        self.nodes = Cluster(NODES, loops=1, start=False, admin=True, public=True,
+                             preamble=[self.mounted_listener(one) for one in self.mounted_ports])
         await self.start(*range(NODES))
 
     async def start(self, *nodes):

@@ -9,6 +9,7 @@ from .record import CLEARED, Change, Delivery, Ending, Publication
 PROPERTIES = (packets.prop(0x03, "text/plain") + packets.prop(0x08, "reply") +
               packets.prop(0x09, "17") + packets.user("b", "1") + packets.user("a", "2"))
 SUBSCRIPTION_IDENTIFIER = 0x0B
+OUTSIDE = ("b", "e")  # the clients that never use the listener with the mount point
 
 
 def payload_of(name, size):
@@ -27,6 +28,10 @@ class Client:
 
     def __init__(self, name, record, broker, space):
         self.name, self.record, self.broker, self.space = name, record, broker, space
+        # A client outside the mount point writes it by itself, which shows that the others get it.
+        self.mounted = bool(broker.mount_point) and name not in OUTSIDE
+        self.prefix = "" if self.mounted else broker.mount_point
+        self.root = self.prefix + space
         self.own = record.clients[name]
         self.declared = self.own.declared
         self.version = 5 if self.declared.get("mqtt") == 5 else 4
@@ -58,7 +63,7 @@ class Client:
             await self.drop()
         elif old:
             # A takeover discards the unread input of the old connection, at any broker.
-            await old.publish(f"{self.space}-nobody", "", 1)
+            await old.publish(f"{self.root}-nobody", "", 1)
             await old.acked()
             old.closing = True
             self.note_end("takeover")
@@ -66,7 +71,8 @@ class Client:
         self.connection = Connection(self.name, self.version, self._on_message, self._on_answer,
                                      self.unreleased)
         try:
-            await self.connection.open(self.broker.port(self.node), self._connect_packet())
+            await self.connection.open(self.broker.port(self.node, self.mounted),
+                                       self._connect_packet())
         finally:
             if old:
                 old.abort()
@@ -98,15 +104,16 @@ class Client:
                 properties = packets.prop(SUBSCRIPTION_IDENTIFIER, line.get("identifier"))
         self._note_change(line)
         self.subscriptions[line.topic] = line
-        self.connection.subscribe((f"{self.space}/{line.topic}", options), properties=properties)
+        self.connection.subscribe((f"{self.root}/{line.topic}", options), properties=properties)
         if line.get("acked"):
             await self.connection.acked()
 
     async def unsubscribe(self, line):
         self._note_change(line)
         self.subscriptions.pop(line.topic, None)
+        root = self.root if self.broker.mounts_unsubscribe else self.broker.mount_point + self.space
         self.connection.send(packets.unsubscribe(
-            self.connection.next_id(), f"{self.space}/{line.topic}", version=self.version))
+            self.connection.next_id(), f"{root}/{line.topic}", version=self.version))
 
     async def publish(self, line):
         for index in range(line.get("count", 1)):
@@ -144,12 +151,12 @@ class Client:
 
     async def listen_for_markers(self):
         if not self.hears_markers:
-            self.connection.subscribe((f"{self.space}-marker", 1))
+            self.connection.subscribe((f"{self.root}-marker", 1))
             self.hears_markers = True
         await self.connection.acked()
 
     async def send_marker(self, marker):
-        await self.connection.publish(f"{self.space}-marker", marker, 1)
+        await self.connection.publish(f"{self.root}-marker", marker, 1)
         await self.connection.acked()
 
     async def await_markers(self, markers):
@@ -166,7 +173,7 @@ class Client:
         client_id = {"empty": "", "new": f"{fixed}n{self.number}"}.get(self.declared.get("id"),
                                                                       fixed)
         will = "will" in self.declared.options and (
-            f"{self.space}/status/{self.name}", payload_of(self._will_name(), 0),
+            f"{self.root}/status/{self.name}", payload_of(self._will_name(), 0),
             self.declared.get("will"), self.declared.get("retain"), b"")
         expiry = packets.prop(packets.SESSION_EXPIRY, 3600) if self.own.persistent else b""
         return packets.connect(client_id, self.version, not self.own.persistent,
@@ -183,12 +190,12 @@ class Client:
 
     async def _publish(self, name, topic, qos, retain, size=0, properties=b""):
         self._note_publication(name, topic, qos, retain)
-        await self.connection.publish(f"{self.space}/{topic}", name and payload_of(name, size), qos,
+        await self.connection.publish(f"{self.root}/{topic}", name and payload_of(name, size), qos,
                                       retain=retain, properties=properties)
 
     def _on_message(self, packet):
-        space, _, topic = packet.topic.partition("/")
-        if space != self.space:
+        space, _, topic = packet.topic.removeprefix(self.prefix).partition("/")
+        if space != self.space or not packet.topic.startswith(self.root):
             self.markers.add(packet.payload.decode())
             return
         name = name_in(packet.payload)

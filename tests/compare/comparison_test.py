@@ -32,7 +32,7 @@ async def record_of(text, cluster):
     """Of the script, without deliveries. A restart cuts off all clients."""
     lines = script.parse(text.replace(";", "\n"))
     record = Record(script.declarations(lines), cluster)
-    broker = types.SimpleNamespace(port=lambda _node: 0)
+    broker = types.SimpleNamespace(port=lambda *_: 0, mount_point="", mounts_unsubscribe=True)
     clients = {name: Client(name, record, broker, "r") for name in record.clients}
     for record.step, step in enumerate(script.steps(lines)):
         for line in step:

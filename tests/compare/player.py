@@ -147,7 +147,9 @@ class Player:
             values[packet.topic] = name_in(packet.payload)
         reader = Connection("the reader of retained messages", 4, note, lambda _: None, set())
         try:
-            await reader.open(self.broker.port(self.record.step % NODES), packets.connect("", 4))
+            await reader.open(self.broker.port(self.record.step % NODES,
+                                               bool(self.broker.mount_point)),
+                              packets.connect("", 4))
             for topic in topics:
                 reader.subscribe(end, f"{self.space}/{topic}")
                 await reader.acked()
