@@ -146,7 +146,8 @@ class BridgeTranslator {
       return set(line, number(words[has_cap ? 1 : 0], key.min, key.max));
     }
     set(line, quoted(line.rest));
-    if (key.name == "ca_file" || key.name == "ca_dir" || key.name == "certificate_file") {
+    if (key.name == "ca_file" || key.name == "ca_dir" || key.name == "certificate_file" ||
+        key.name == "psk") {
       table_.set("tls", "true", line.name);
     }
   }

@@ -89,7 +89,7 @@ class BrokerReader {
       broker_.listeners.push_back(std::move(default_));
     }
     for (const LoadedPlugin& one : plugins_) {
-      if (!one.guards) broker_.settled.push_back(one.plugin.line);
+      if (!one.is_reported) broker_.settled.push_back(one.plugin.line);
     }
     if (errors_.empty()) return std::move(broker_);
     return Error{errors_};
@@ -112,7 +112,7 @@ class BrokerReader {
   struct LoadedPlugin {
     Plugin plugin;
     std::set<std::size_t> listeners{};
-    bool guards = false;  // a listener is left out because of this plug-in
+    bool is_reported = false;  // with a listener: as go-auth, or as the reason to leave it out
   };
 
   OldListener& at(std::size_t index) {
@@ -189,8 +189,12 @@ class BrokerReader {
         }
         if (options.emplace(older->name, *older).first->second.rest == older->rest) continue;
       }
-      one.guards = true;
-      set(options, one.plugin.line);
+      one.is_reported = true;
+      if (is_go_auth(one.plugin) && !at(index).go_auth) {
+        at(index).go_auth = translate_go_auth(one.plugin);
+      } else {
+        set(options, one.plugin.line);
+      }
     }
   }
 

@@ -16,6 +16,7 @@
 
 #include "config/base/result.h"
 #include "config/mosquitto/file.h"
+#include "config/mosquitto/go_auth.h"
 
 namespace skald::config::mosquitto {
 
@@ -33,6 +34,7 @@ struct OldListener {
   bool implied = false;  // True for a default listener whose port is not set by any `port` line.
   /// A line that only some versions of Mosquitto assign to this listener.
   std::optional<Line> unclear;
+  std::optional<GoAuth> go_auth;
 };
 
 struct OldBridge {

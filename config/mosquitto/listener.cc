@@ -27,8 +27,9 @@ class ListenerTranslator {
     made_.name = escaped(old_.host.empty() ? name : name + " " + old_.host);
     using Step = void (ListenerTranslator::*)();
     using T = ListenerTranslator;
-    for (const Step step : {&T::check_protocol, &T::check_guards, &T::check_certificates,
-                            &T::check_logins, &T::address, &T::tls, &T::web, &T::proxy}) {
+    for (const Step step : {&T::check_protocol, &T::check_guards, &T::check_go_auth, &T::check_keys,
+                            &T::check_certificates, &T::check_logins, &T::address, &T::tls,
+                            &T::keys, &T::web, &T::proxy, &T::mount_point}) {
       if (!made_.left_out) (this->*step)();
     }
     if (made_.left_out) {
@@ -40,7 +41,10 @@ class ListenerTranslator {
  private:
   const Line* find(std::string_view name) const { return find_line(old_.options, name); }
   bool on(std::string_view name) const { return is_on(find(name)); }
-  bool has_tls() const { return find("certfile") != nullptr && find("keyfile") != nullptr; }
+  bool has_keys() const { return find("psk_hint") != nullptr; }
+  bool has_certificate() const { return find("certfile") != nullptr && find("keyfile") != nullptr; }
+  bool has_tls() const { return has_keys() || has_certificate(); }
+  bool is_web() const { return find("protocol") && find("protocol")->word() == "websockets"; }
 
   void leave_out(const Line* line, std::string why) {
     made_.left_out = true;
@@ -97,6 +101,35 @@ class ListenerTranslator {
     }
   }
 
+  /// Mosquitto 2.0 does not ask go-auth where one of its own files decides. Skald asks both, and so
+  /// would allow more.
+  void check_go_auth() {
+    if (!old_.go_auth) return;
+    for (Row row : old_.go_auth->rows) {
+      if (row.rule != Rule::guards) continue;
+      made_.left_out = true;
+      row.now = made_.name + " is left out";
+      made_.rows.push_back(std::move(row));
+    }
+    for (const Line* file :
+         {find("password_file"), old_.go_auth->has_rights ? find("acl_file") : nullptr}) {
+      if (file != nullptr)
+        leave_out(file,
+                  "Mosquitto asks either this file or go-auth, never both; delete one of them");
+    }
+  }
+
+  void check_keys() {
+    if (!has_keys()) return;
+    if (find("psk_file") == nullptr) {
+      leave_out(find("psk_hint"), "Skald needs the keys in a psk_file");
+    } else if (on("require_certificate")) {
+      leave_out(find("require_certificate"), "keys and client certificates need a listener each");
+    } else if (is_web()) {
+      leave_out(find("psk_hint"), "Mosquitto 2.0 uses no keys with WebSocket; delete this line");
+    }
+  }
+
   /// Leaves the listener out if its certificate options are misleading: they look like protection,
   /// but in Mosquitto they either do nothing or lock all clients out.
   void check_certificates() {
@@ -112,7 +145,7 @@ class ListenerTranslator {
     } else if (asks && certificate == nullptr) {
       leave_out(find("require_certificate"),
                 "without certfile and keyfile Mosquitto asks for no certificate; add them");
-    } else if (logins_.certified && !asks) {
+    } else if (logins_.certified && !asks && !has_keys()) {
       leave_out(find("use_identity_as_username"),
                 "without `require_certificate true` Mosquitto asks for no certificate, so nobody "
                 "can log in there; add it");
@@ -190,11 +223,10 @@ class ListenerTranslator {
   }
 
   void tls() {
-    const Line* protocol = find("protocol");
-    const bool web = protocol != nullptr && protocol->word() == "websockets";
+    const bool web = is_web();
     const std::string_view name = has_tls() ? (web ? "wss" : "tls") : (web ? "ws" : "tcp");
-    if (has_tls() || web) set("protocol", quoted(name), protocol);
-    if (!has_tls()) return;
+    if (has_tls() || web) set("protocol", quoted(name), find("protocol"));
+    if (!has_certificate()) return;
     const Line* authority = find("cafile");
     const Result<std::string> certificate =
         request_.chain(find("certfile")->rest, authority == nullptr ? "" : authority->rest);
@@ -209,6 +241,27 @@ class ListenerTranslator {
     if (logins_.certified) {
       set("user_from", quoted("common_name"), find("use_identity_as_username"));
     }
+  }
+
+  void keys() {
+    if (!has_keys()) return;
+    set("psk_file", quoted(find("psk_file")->rest), find("psk_file"));
+    set("psk_format", quoted("hex"), nullptr);
+    set("psk_hint", quoted(find("psk_hint")->rest), find("psk_hint"));
+    if (logins_.certified) {
+      set("user_from", quoted("psk_identity"), find("use_identity_as_username"));
+    } else if (has_certificate()) {
+      made_.rows.push_back({Rule::missing, old_.place, made_.name, "",
+                            "here each of its clients needs a key; add a listener for the others"});
+    }
+  }
+
+  void mount_point() {
+    const Line* line = find("mount_point");
+    if (line == nullptr) return;
+    if (line->rest.starts_with('$') || line->rest.find("${") != std::string::npos)
+      return leave_out(line, "here it cannot begin with `$`, and `${` begins a placeholder");
+    set("mount_point", quoted(line->rest), line, note_of(*find_option(line->name)));
   }
 
   void web() {

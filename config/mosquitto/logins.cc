@@ -14,7 +14,7 @@ std::string rest_of(const OldListener& listener, std::string_view name) {
 /// rights.
 std::string anonymous_of(const AccountFiles& files, const OldLogins& listener) {
   if (!listener.anonymous) return {};
-  if (listener.is_free() && !files.acl_file.empty()) return "unrestricted";
+  if (listener.is_free() && !(files.acl_file + files.database).empty()) return "unrestricted";
   return listener.password_file == files.password_file ? "allow" : "always";
 }
 
@@ -24,12 +24,15 @@ OldLogins logins_of(const OldBroker& broker, const OldListener& listener, bool f
   OldLogins logins;
   logins.password_file = rest_of(listener, "password_file");
   logins.acl_file = rest_of(listener, "acl_file");
-  const bool tls = listener.options.contains("certfile") && listener.options.contains("keyfile");
+  if (listener.go_auth) logins.database = listener.go_auth->keys.text();
+  const bool tls = listener.options.contains("psk_hint") ||
+                   (listener.options.contains("certfile") && listener.options.contains("keyfile"));
   logins.certified = tls && is_on(find_line(listener.options, "use_identity_as_username"));
   if (logins.certified) {
     logins.password_file.clear();
     return logins;
   }
+  if (listener.go_auth) return logins;  // it refuses clients without a name
   const Line* told = find_line(listener.options, "listener_allow_anonymous");
   if (told == nullptr) told = find_line(listener.options, "allow_anonymous");
   const bool has_users = !logins.password_file.empty() || listener.options.contains("psk_file");
@@ -38,8 +41,12 @@ OldLogins logins_of(const OldBroker& broker, const OldListener& listener, bool f
   return logins;
 }
 
-AccountFiles files_of(const std::vector<OldLogins>& listeners) {
+AccountFiles files_of(std::vector<OldLogins> listeners) {
   AccountFiles files;
+  for (const OldLogins& one : listeners) {
+    if (files.database.empty()) files.database = one.database;
+  }
+  std::erase_if(listeners, [&](const OldLogins& one) { return one.database != files.database; });
   for (const OldLogins& one : listeners) {
     if (files.acl_file.empty()) files.acl_file = one.acl_file;
   }
@@ -61,6 +68,10 @@ std::string conflict(const AccountFiles& files, const OldLogins& listener) {
     return "its " + std::string(kind) + " is " + own + ", and Skald has one for all listeners, " +
            shared + "; import it from a file of its own, for a node of its own";
   };
+  if (listener.database != files.database && !listener.is_free()) {
+    return "another listener has a database that this one lacks, and Skald has one for all "
+           "listeners; import it from a file of its own, for a node of its own";
+  }
   if (!listener.acl_file.empty() && listener.acl_file != files.acl_file) {
     return other("ACL file", listener.acl_file, files.acl_file);
   }

@@ -13,9 +13,9 @@ namespace {
 constexpr std::int64_t kNoInflightLimit = 65'535;
 constexpr std::int64_t kNoQueueLimit = 68'719'476'736;
 constexpr std::string_view kPlugin =
-    "of the plug-ins only `password-file`, `acl-file` and `persist-sqlite` are taken, one of each; "
-    "in place of another one, write its users into a `password_file` and their rights into an "
-    "`acl_file`, or see [logins.md](../guides/logins.md) for tokens and HTTP services";
+    "of the plug-ins only `password-file`, `acl-file`, `persist-sqlite` and `go-auth` with a SQL "
+    "database are taken, one of each; in place of another one, write its users into a "
+    "`password_file` and their rights into an `acl_file`, or see [logins.md](../guides/logins.md)";
 constexpr std::string_view kCiphers = "Skald cannot narrow the ciphers that OpenSSL offers";
 constexpr std::string_view kUnknown =
     "the import does not know this option, which might restrict access";
@@ -115,7 +115,8 @@ constexpr Option kOptions[] = {
   {"plugin", Group::login, Rule::guards, "", "", kPlugin},
   {"plugin_load", Group::login, Rule::guards, "", "", kPlugin},
   {"plugin_opt_", Group::login, Rule::needless, "", "", kOfPlugin},
-  {"psk_file", Group::login, Rule::needless, "", "", "see `psk_hint`"},
+  {"psk_file", Group::login, Rule::other, "listener", "psk_file",
+   "the same file, with `psk_format = \"hex\"`"},
 
   {"accept_protocol_versions", Group::listener, Rule::other, "tenant.default", "MQTT3Enabled",
    "and `MQTT4Enabled`, `MQTT5Enabled`; a listener that takes fewer versions than another is "
@@ -142,9 +143,8 @@ constexpr Option kOptions[] = {
    "the largest of all listeners"},
   {"maximum_qos", Group::listener, Rule::other, "tenant.default", "MaximumQoS",
    "the old name of `max_qos`"},
-  {"mount_point", Group::listener, Rule::guards, "", "",
-   "give its users a tenant of their own: name them `tenant/user` "
-   "([tenants.md](../guides/tenants.md))"},
+  {"mount_point", Group::listener, Rule::other, "listener", "mount_point",
+   "here it also holds for UNSUBSCRIBE, and inside `$share`"},
   {"plugin_use", Group::listener, Rule::other, "", "", "see `plugin_load`"},
   {"port", Group::listener, Rule::other, "listener", "port", ""},
   {"protocol", Group::listener, Rule::other, "listener", "protocol",
@@ -171,8 +171,8 @@ constexpr Option kOptions[] = {
   {"disable_client_cert_date_checks", Group::tls, Rule::missing, "", "",
    "an expired certificate lets nobody in; make new ones"},
   {"keyfile", Group::tls, Rule::other, "listener", "key_file", ""},
-  {"psk_hint", Group::tls, Rule::guards, "", "",
-   "there is no TLS with pre-shared keys; use certificates"},
+  {"psk_hint", Group::tls, Rule::other, "listener", "psk_hint",
+   "each client of the listener needs a key; refused with `require_certificate` or WebSocket"},
   {"require_certificate", Group::tls, Rule::other, "listener", "client_certificate",
    "`true` is \"required\""},
   {"tls_engine", Group::tls, Rule::guards, "", "", kEngine},
@@ -181,7 +181,7 @@ constexpr Option kOptions[] = {
   {"tls_version", Group::tls, Rule::guards, "", "",
    "Skald serves TLS 1.2 and 1.3; a listener for `tlsv1.3` alone is refused", 0, kUpToTls12},
   {"use_identity_as_username", Group::tls, Rule::other, "listener", "user_from",
-   "`true` is \"common_name\""},
+   "`true` is \"common_name\", or \"psk_identity\" with `psk_hint`"},
   {"use_subject_as_username", Group::tls, Rule::guards, "", "",
    "`use_identity_as_username`: the common name alone", 0, kOff},
 
@@ -198,8 +198,7 @@ constexpr Option kOptions[] = {
   {"bridge_certfile", Group::bridge, Rule::other, "bridge", "certificate_file", ""},
   {"bridge_ciphers", Group::bridge, Rule::guards, "", "", kCiphers, 0, "DEFAULT"},
   {"bridge_ciphers_tls1.3", Group::bridge, Rule::guards, "", "", kCiphers},
-  {"bridge_identity", Group::bridge, Rule::guards, "", "",
-   "there is no TLS with pre-shared keys; use certificates"},
+  {"bridge_identity", Group::bridge, Rule::other, "bridge", "psk_identity", ""},
   {"bridge_insecure", Group::bridge, Rule::other, "bridge", "check_host", "`true` is `false`"},
   {"bridge_keyfile", Group::bridge, Rule::other, "bridge", "key_file", ""},
   {"bridge_max_packet_size", Group::bridge, Rule::needless, "", "",
@@ -208,8 +207,7 @@ constexpr Option kOptions[] = {
   {"bridge_outgoing_retain", Group::bridge, Rule::other, "bridge", "outgoing_retain", ""},
   {"bridge_protocol_version", Group::bridge, Rule::other, "bridge", "protocol",
    "without it the newest that the other broker takes"},
-  {"bridge_psk", Group::bridge, Rule::guards, "", "",
-   "there is no TLS with pre-shared keys; use certificates"},
+  {"bridge_psk", Group::bridge, Rule::other, "bridge", "psk", "with `tls = true`"},
   {"bridge_receive_maximum", Group::bridge, Rule::other, "bridge", "max_inflight",
    "in both directions; `[mqtt] max_inflight` also limits those to the other broker"},
   {"bridge_reload_type", Group::bridge, Rule::needless, "", "", ""},

@@ -1,7 +1,8 @@
 // Recognises the plug-ins of Mosquitto 2.1 that are equivalent to an older option, such as
 // `password_file`.
 //
-// Pure. Any other plug-in might control access, so listeners that use one are not imported.
+// Pure. go_auth.h translates one more. Any other plug-in might control access, so listeners that
+// use one are not imported.
 #pragma once
 
 #include <optional>

@@ -127,11 +127,17 @@ class Translator {
   void logins() {
     const AnonymousKeys anonymous = anonymous_keys(broker_, files_, logins_);
     if (anonymous.everywhere) mqtt_.set("allow_anonymous", "true", "allow_anonymous");
+    std::set<std::string> told;  // listeners may share a line; report it only once
+    for (const OldListener* old : old_) {
+      if (old->options.contains("psk_hint")) told.insert(old->options.at("psk_file").place);
+      if (!old->go_auth || !told.insert(old->go_auth->rows.front().place).second) continue;
+      auth_ = old->go_auth->keys;
+      made_.rows.insert(made_.rows.end(), old->go_auth->rows.begin(), old->go_auth->rows.end());
+    }
     if (!files_.password_file.empty()) {
       auth_.set("password_file", quoted(files_.password_file), "password_file");
     }
     if (!files_.acl_file.empty()) auth_.set("acl_file", quoted(files_.acl_file), "acl_file");
-    std::set<std::string> told;  // listeners may share a line; report it only once
     for (std::size_t i = 0; i < old_.size(); ++i) {
       std::string key = anonymous.everywhere ? "[mqtt] allow_anonymous = true" : "";
       if (const std::string& own = anonymous.of_listener[i]; !own.empty()) {
@@ -162,9 +168,12 @@ class Translator {
       row(rule, line.place, shown(line), std::move(now), std::move(note));
     };
     if (line.name.ends_with("allow_anonymous")) {
+      if (is_on(&line) && !logins.database.empty())
+        return tell(Rule::needless, "", "go-auth refuses clients without a name");
       const bool needs_key = is_on(&line) && !anonymous_key.empty();
       return tell(option.rule, needs_key ? anonymous_key : "", needs_key ? "" : kAsHere);
     }
+    if (line.name == "psk_file") return tell(Rule::needless, "", "no effect without `psk_hint`");
     if (option.key.empty()) return tell(option.rule, "", note_of(option));
     if (line.name == "password_file" && line.rest != files_.password_file) {
       return tell(Rule::needless, "", "no client needs a password there");

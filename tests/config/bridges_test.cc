@@ -107,7 +107,7 @@ BOOST_AUTO_TEST_CASE(connections_of_mosquitto_become_bridges) {
   BOOST_TEST(made.client_id == "me");
   BOOST_TEST(!made.tell_remote);
 
-  old.lines.push_back(line("bridge_psk", "17"));  // Skald's bridges do not support pre-shared keys
+  old.lines.push_back(line("bridge_require_ocsp", "true"));  // Skald's bridges cannot do that
   BOOST_TEST(!mosquitto::translate_bridge(old, rows).has_value());
   BOOST_TEST(rows.back().now.find("left out") != std::string::npos);
 }

@@ -4,6 +4,7 @@
 #include <set>
 #include <sstream>
 
+#include "config/base/text.h"
 #include "config/keys.h"
 #include "config/mosquitto/broker.h"
 #include "config/mosquitto/file.h"
@@ -122,6 +123,176 @@ BOOST_AUTO_TEST_CASE(certificates) {
              checked + " | user_from = \"common_name\"");
 }
 
+/// The rows of the import's report, one a line.
+std::string report_of(const std::string& text) {
+  const auto made = import_text(text, usual_request());
+  if (!made) return made.error().message;
+  std::string report;
+  for (const Row& row : made->rows) report += row.old + ": " + row.now + ": " + row.note + "\n";
+  return report;
+}
+
+bool holds(const std::string& text, std::string_view part) { return text.find(part) != text.npos; }
+
+BOOST_AUTO_TEST_CASE(pre_shared_keys_and_mount_points) {
+  const std::string old = "psk_file /k\nlistener 8883\npsk_hint my hint\n";
+  const std::string tls = kListener + "8883 | protocol = \"tls\" | ";
+  const std::string keys = "psk_file = \"/k\" | psk_format = \"hex\" | psk_hint = \"my hint\"";
+  const std::string named = "use_identity_as_username true\n";
+  const std::string users = " | [auth] | password_file = \"/p\"";
+  BOOST_TEST(import_of(old + named + "mount_point plant 1/\n") ==
+             tls + keys + " | user_from = \"psk_identity\" | mount_point = \"plant 1/\"");
+  // A key alone is no login, and the key file serves only the listeners with a hint.
+  BOOST_TEST(import_of(old).starts_with(kNone));
+  const std::string two = old + "password_file /p\nlistener 1883\n";
+  BOOST_TEST(import_of(two) == tls + keys + " | " + kListener + "1883" + users);
+  BOOST_TEST(!holds(report_of(two), "no effect"));
+  BOOST_TEST(holds(report_of("psk_file /k\nlistener 1883\n" + kOpen), "no effect without"));
+  const std::string both = old + "certfile /c\nkeyfile /y\npassword_file /p\n";
+  BOOST_TEST(import_of(both) ==
+             tls + "certificate_file = \"/c\" | key_file = \"/y\" | " + keys + users);
+  BOOST_TEST(holds(report_of(both), "each of its clients needs a key"));
+  for (const char* line : {"cafile /a\nrequire_certificate true", "protocol websockets",
+                           "ciphers PSK-AES128-CBC-SHA", "use_subject_as_username true"})
+    BOOST_TEST(import_of(both + line).starts_with(kNone), line);
+}
+
+/// The lines that load go-auth with these options.
+std::string go_auth(const std::string& options) {
+  std::string text = "auth_plugin /mosquitto/go-auth.so\n";
+  for (const std::string_view one : pieces_of(options, '\n'))
+    text.append("auth_opt_").append(one).append("\n");
+  return text;
+}
+
+const std::string kSqlite =
+    "backends sqlite\nsqlite_source /u.db\nsqlite_userquery SELECT h FROM u WHERE n = ?\n";
+const std::string kSqliteRights = "sqlite_aclquery SELECT t FROM a WHERE n = ? AND rw >= ?\n";
+const std::string kSqliteKeys =
+    " | [auth] | sql_url = \"sqlite:///u.db\" | sql_login = \"SELECT h FROM u WHERE n = "
+    "${username}\"";
+const std::string kSqliteRightsKey =
+    " | sql_rights = \"SELECT t FROM a WHERE n = ${username} AND rw >= ${access}\"";
+
+/// A backend with a server, and the options that it must have.
+std::string server_options(const std::string& own) {
+  const bool is_postgresql = own == "pg_";
+  return (is_postgresql ? "backends postgres\n" : "backends mysql\n") + own + "user u\n" + own +
+         "password geheim\n" + own + "dbname d\n" + own + "userquery SELECT " +
+         (is_postgresql ? "$1\n" : "?\n");
+}
+
+BOOST_AUTO_TEST_CASE(go_auth_reaches_its_database_as_before) {
+  const std::string pg = "postgresql://u:geheim@localhost:5432/d?sslmode=";
+  const std::string my = "mysql://u:geheim@localhost:3306/d";
+  const std::string roots = "%2Fetc%2Fssl%2Fcerts%2Fca-certificates.crt";
+  const struct {
+    std::string options;
+    std::string url;
+    std::string ca_file{};
+  } kCases[] = {{"pg_connect_tries 5", pg + "verify-full&sslrootcert=" + roots},
+                {"pg_sslmode require", pg + "require"},
+                {"pg_sslmode verify-ca\npg_sslrootcert /r\npg_sslcert /c\npg_sslkey /k",
+                 pg + "verify-ca&sslrootcert=%2Fr&sslcert=%2Fc&sslkey=%2Fk"},
+                {"pg_sslmode disable\npg_host ::1\npg_port 7\npg_password 'geheim @\\'#'",
+                 "postgresql://u:geheim%20%40%27%23@[::1]:7/d?sslmode=disable"},
+                {"pg_sslmode disable\npg_host /run/pg",
+                 "postgresql://u:geheim@%2Frun%2Fpg:5432/d?sslmode=disable"},
+                {"mysql_allow_native_passwords true\nmysql_socket /s", my},
+                {"mysql_protocol unix\nmysql_socket /s\nmysql_sslmode skip-verify",
+                 my + "?socket=%2Fs&ssl-mode=required"},
+                {"mysql_sslmode true", my, "/etc/ssl/certs/ca-certificates.crt"},
+                {"mysql_sslmode custom\nmysql_sslrootcert /r\nmysql_sslcert /c\nmysql_sslkey /k",
+                 my + "?ssl-cert=%2Fc&ssl-key=%2Fk", "/r"}};
+  for (const auto& one : kCases) {
+    const std::string own = one.options.substr(0, one.options.find('_') + 1);
+    const std::string text = go_auth(server_options(own) + one.options) + "listener 2000\n";
+    const std::string ca = one.ca_file.empty() ? "" : "sql_ca_file = \"" + one.ca_file + "\" | ";
+    BOOST_TEST(import_of(text) == kListener + "2000 | [auth] | " + ca + "sql_url = \"" + one.url +
+                                      "\" | sql_login = \"SELECT ${username}\"");
+    BOOST_TEST(!holds(report_of(text), "geheim"), text);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(go_auth_has_its_parameters_named) {
+  const struct {
+    std::string options;
+    std::string sql;
+  } kCases[] = {
+      {server_options("pg_") + "pg_aclquery SELECT '$1''?' WHERE $2=$2 AND j ? $1::text -- $3",
+       "SELECT '$1''?' WHERE ${access}=${access} AND j ? ${username}::text -- $3"},
+      {server_options("mysql_") + "mysql_aclquery SELECT `?`, '$SYS/#' /* ? */ WHERE n=? AND r=?",
+       "SELECT `?`, '$SYS/#' /* ? */ WHERE n=${username} AND r=${access}"},
+      {kSqlite + "sqlite_aclquery SELECT t WHERE $1 IN (?1, n) AND ?",
+       "SELECT t WHERE ${username} IN (${username}, n) AND ${access}"}};
+  for (const auto& one : kCases) {
+    const std::string made = import_of(go_auth(one.options));
+    BOOST_TEST(made.ends_with("sql_rights = \"" + one.sql + "\""), made);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(go_auth_grants_no_more_than_before) {
+  const std::string super = kSqliteRights + "sqlite_superquery SELECT ?\n";
+  const std::string files = "backends files, sqlite\nfiles_password_path /p\nfiles_acl_path /a\n";
+  const struct {
+    std::string options;
+    std::string keys;
+    std::string lines{};
+  } kCases[] = {{"hasher bcrypt\nlog_level debug\nredis_host r\ncheck_prefix false", "", kOpen},
+                {"sqlite_superquery SELECT ?", " | acl_file = \"/a\"", "acl_file /a\n"},
+                {super, kSqliteRightsKey + " | sql_superuser = \"SELECT ${username}\""},
+                {super + "disable_superuser true", kSqliteRightsKey},
+                {super + "sqlite_register user, acl", kSqliteRightsKey},
+                {kSqliteRights + "cache true\nacl_cache_seconds 20",
+                 kSqliteRightsKey + " | sql_refresh_s = 20"},
+                {kSqliteRights + files, kSqliteRightsKey + " | password_file = \"/p\""},
+                {kSqliteRights + files + "files_register acl", kSqliteRightsKey},
+                {"files_password_path /p", ""}};
+  for (const auto& one : kCases) {
+    BOOST_TEST(import_of(go_auth(kSqlite + one.options) + "listener 2000\n" + one.lines) ==
+               kListener + "2000" + kSqliteKeys + one.keys);
+  }
+  const std::string usual = go_auth(kSqlite + kSqliteRights);
+  const std::string refused[] = {go_auth(""),
+                                 go_auth("backends files"),
+                                 go_auth("backends postgres"),
+                                 go_auth(server_options("pg_") + "pg_sslmode prefer"),
+                                 go_auth(server_options("mysql_") + "mysql_sslmode custom"),
+                                 go_auth(kSqlite + "backends sqlite, jwt"),
+                                 go_auth(kSqlite + "backends sqlite, mysql"),
+                                 go_auth(kSqlite + "check_prefix true"),
+                                 go_auth(kSqlite + "use_clientid_as_username true"),
+                                 go_auth(kSqlite + "sqlite_register user"),
+                                 go_auth(kSqlite + "sqlite_register acl"),
+                                 go_auth(kSqlite + "sqlite_source memory"),
+                                 go_auth(kSqlite + "sqlite_acl_query SELECT ?, ?"),
+                                 go_auth(kSqlite + "sqlite_aclquery SELECT t FROM a WHERE n = ?"),
+                                 go_auth(kSqlite + "sqlite_userquery SELECT ?, ?"),
+                                 go_auth(kSqlite + "sqlite_userquery SELECT ?, '${password}'"),
+                                 go_auth(kSqlite + "of_tomorrow 1"),
+                                 usual + usual,
+                                 usual + "plugin /other.so\n",
+                                 usual + "password_file /p\n",
+                                 usual + "acl_file /a\n"};
+  for (const std::string& text : refused)
+    BOOST_TEST(import_of(text + "listener 2000\n" + kOpen).starts_with(kNone), text);
+}
+
+BOOST_AUTO_TEST_CASE(the_users_of_a_database_reach_no_other_listener) {
+  const std::string usual = go_auth(kSqlite + kSqliteRights);
+  const std::string keys = kSqliteKeys + kSqliteRightsKey;
+  const auto beside = [&usual](const std::string& lines) {
+    return import_of("per_listener_settings true\nlistener 2000\n" + usual + "listener 2001\n" +
+                     lines);
+  };
+  const std::string both = kListener + "2000 | " + kListener + "2001";
+  BOOST_TEST(beside(usual) == both + keys);
+  BOOST_TEST(beside(kOpen + "password_file /p") == both + " | anonymous = \"unrestricted\"" + keys);
+  for (const std::string& lines :
+       {go_auth(kSqlite), std::string("password_file /p"), kOpen + "acl_file /a"})
+    BOOST_TEST(beside(lines) == kListener + "2000" + keys, lines);
+}
+
 BOOST_AUTO_TEST_CASE(limits_keep_their_meaning) {
   const auto rest = [](const std::string& lines) {
     const std::string got = import_of("listener 2000\n" + kOpen + lines);
@@ -175,18 +346,14 @@ BOOST_AUTO_TEST_CASE(a_limit_that_still_holds_is_named) {
       {"retain_available true", "max_retained_messages"},
       {kBridge, "after an outage of 24 days"}};
   for (const auto& [line, words] : kCases) {
-    const auto made = import_text(line, usual_request());
-    BOOST_REQUIRE(made.ok());
-    std::string report;
-    for (const Row& row : made->rows) report += row.now + row.note + "\n";
-    BOOST_TEST(report.find(words) != std::string::npos, line << ": " << report);
+    BOOST_TEST(holds(report_of(line), words), line << ": " << report_of(line));
   }
 }
 
 /// These options restrict access in Mosquitto, but Skald cannot enforce them. The import must not
 /// silently ignore them.
 BOOST_AUTO_TEST_CASE(no_protection_is_lost_silently) {
-  const std::string lines[] = {"mount_point a/",
+  const std::string lines[] = {"mount_point a/${username}/",
                                "psk_hint h",
                                "bind_interface eth0",
                                "use_username_as_clientid true",
@@ -326,6 +493,8 @@ BOOST_AUTO_TEST_CASE(bridges_keep_their_protection_and_their_meaning) {
       {"bridge_tls_use_os_certs true", "tls = true | "},
       {"bridge_cafile /a\nbridge_tls_use_os_certs false", "ca_file = \"/a\" | tls = true | "},
       {"bridge_capath /d\nbridge_tls_version tlsv1.2", "ca_dir = \"/d\" | tls = true | "},
+      {"bridge_identity i\nbridge_psk 00112233",
+       "psk_identity = \"i\" | psk = \"00112233\" | tls = true | "},
       {"bridge_require_ocsp false", ""},
       {"bridge_outgoing_retain false", "outgoing_retain = false | "},
       {"cleansession true", "clean_start = true | "},

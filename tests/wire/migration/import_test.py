@@ -1,9 +1,11 @@
 """skald import: configurations of Mosquitto, as people have them. The same clients use the old
 broker, where it is installed, and then the node that the import has made."""
+import contextlib
 import json
 import os
 import shutil
 import socket
+import sqlite3
 
 from tests.wire.bridges.ends import client
 from tests.wire.certificates import Authority
@@ -229,6 +231,81 @@ def test_certificates():
         check(not site.pub(port, "--cafile", site.path("authority.pem")), "no certificate")
         check(not site.pub(port, *shows("thief")), "a revoked certificate")
     moves("certificates.conf", use, before=make)
+
+
+KEY = "00112233445566778899aabbccddeeff"
+
+
+def make_keys(site):
+    site.write("keys", f"# the meters\nmeter-7:{KEY}\n")
+    site.write("acl", "user alice\ntopic readwrite #\npattern readwrite plant1/devices/%u/#\n")
+
+
+@OWN
+def test_keys_and_a_mount_point():
+    def use(site):
+        office, meters, gateways = site.ports
+        meter = ("--psk-identity", "meter-7", "--psk", KEY)
+        site.passes(meters, *meter, topic="devices/meter-7/t")
+        site.pub(meters, *meter, topic="devices/other/t", message="not allowed")
+        check(site.pub(meters, *meter, topic="devices/meter-7/t", message="its own"), "no PUBACK")
+        equal(site.sub(office, *alice(), topic="plant1/devices/meter-7/t"), "its own")
+        site.pub(office, *alice(), topic="plant1/devices/other/t/end", message="end")
+        equal(site.sub(office, *alice(), topic="plant1/devices/other/#"), "end")
+        check(not site.pub(meters, *meter[:3], KEY[::-1]), "a wrong key is taken")
+        check(not site.pub(meters, *alice()), "a client without a key gets in")
+        site.passes(gateways, *meter, *alice())
+        check(not site.pub(gateways, *meter), "a key replaces the password")
+    table = moves("keys.conf", use, before=make_keys)
+    check("REFUSED" not in table and "MISSING" not in table, table)
+
+
+@OWN
+def test_a_bridge_keeps_its_key():
+    with folder() as place:
+        site = Site(place)
+        make_keys(site)
+        office, meters, own = site.ports
+        site.write("far.conf", f"user root\npsk_file {site.path('keys')}\nallow_anonymous true\n"
+                   f"listener {office} 127.0.0.1\nlistener {meters} 127.0.0.1\npsk_hint meters\n")
+        site.write("mosquitto.conf", f"listener {own} 127.0.0.1\nallow_anonymous true\n"
+                   f"connection far\naddress 127.0.0.1:{meters}\ntopic orders in 1\n"
+                   f"bridge_identity meter-7\nbridge_psk {KEY}\n")
+        code, table = site.convert()
+        check(code == 0 and KEY not in table, table)
+        with Mosquitto(site, "far.conf"):
+            until(lambda: site.pub(office, topic="orders", message="by key"), "the far broker")
+            with Moved(site):
+                equal(site.sub(own, topic="orders"), "by key")
+
+
+@OWN
+def test_go_auth():
+    # go-auth's `pw` has made it from the password below.
+    stored = ("PBKDF2$sha256$1000$UjHvZH0Jbj6CYvaPaYHDZg==$"
+              "uav+l+9Mo7AOQ2j2s++6zbUobM/YxcNau25cSKPoHHM=")
+
+    def make(site):
+        site.write("operators", f"operator:{stored}\n")
+        with contextlib.closing(sqlite3.connect(site.path("users.db"))) as database:
+            database.executescript(f"""
+                CREATE TABLE account (username TEXT, pass TEXT, super INT);
+                CREATE TABLE acl (username TEXT, topic TEXT, rw INT);
+                INSERT INTO account VALUES ('boss', '{stored}', 1), ('meter', '{stored}', 0);
+                INSERT INTO acl VALUES ('meter', 'devices/%u/#', 4), ('operator', 'notes', 4)""")
+
+    def use(site):
+        port = site.ports[0]
+        boss, meter, operator = (alice(name, "Tulip-42") for name in ("boss", "meter", "operator"))
+        site.passes(port, *meter, topic="devices/meter/t")
+        site.passes(port, *operator, topic="notes")
+        for user in (meter, operator):
+            site.pub(port, *user, topic="devices/other/t", message="not allowed")
+        site.pub(port, *boss, topic="devices/other/t/end", message="end")
+        equal(site.sub(port, *boss, topic="devices/other/#"), "end")
+        check(not site.pub(port, *alice("meter", "wrong")), "a wrong password is taken")
+        check(not site.pub(port), "an anonymous client gets in")
+    moves("go_auth.conf", use, before=make, old=False)
 
 
 @OWN
