@@ -3,6 +3,7 @@
 #include <string_view>
 #include <utility>
 
+#include "config/database.h"
 #include "config/keys.h"
 #include "config/listeners.h"
 #include "config/url.h"
@@ -51,9 +52,26 @@ void check_logins_of_operators(const Loaded& loaded, std::vector<std::string>& e
   }
 }
 
+void check_database(const Loaded& loaded, std::vector<std::string>& errors) {
+  const AuthOptions& auth = loaded.options.auth;
+  const auto fail = [&](const std::string& why) {
+    const std::string key = why.substr(0, why.find(':'));
+    errors.push_back(origin_of(loaded.origins, kAuthSection, key) + ": [auth] " + why);
+  };
+  if (!auth.sql_url.empty()) {
+    if (const Result<Database> database = database_of(auth); !database)
+      fail(database.error().message);
+    return;
+  }
+  if (!auth.sql_login.empty()) fail("sql_login: needs a sql_url");
+  if (!auth.sql_rights.empty()) fail("sql_rights: needs a sql_url");
+  if (!auth.sql_superuser.empty()) fail("sql_superuser: needs a sql_url");
+}
+
 }  // namespace
 
 void check_auth(Loaded& loaded, std::vector<std::string>& errors) {
+  check_database(loaded, errors);
   check_logins_of_operators(loaded, errors);
   const AuthOptions& auth = loaded.options.auth;
   // Name the key without its value, which may hold a password.

@@ -15,7 +15,8 @@ bool says_who(const Options& options, const Listener& listener) {
   return options.mqtt.allow_anonymous || listener.anonymous != Anonymous::standard ||
          !options.users.empty() || !options.auth.password_file.empty() ||
          !options.auth.token_file.empty() || !options.auth.token_jwks_url.empty() ||
-         !options.auth.http_url.empty() || listener.user_from == UserFrom::psk_identity ||
+         !options.auth.http_url.empty() || !options.auth.sql_login.empty() ||
+         listener.user_from == UserFrom::psk_identity ||
          (listener.client_certificate == ClientCertificate::required &&
           listener.user_from != UserFrom::connect);
 }
@@ -62,7 +63,8 @@ class Faults {
                options_.node.data_dir.empty()) {
       add("bind",
           "is open to other machines, but no login is configured; add a [[user]] or a [auth] "
-          "password_file, token_file or http_url, set [mqtt] allow_anonymous = true to let anyone "
+          "password_file, token_file, http_url or sql_login, set [mqtt] allow_anonymous = true to "
+          "let anyone "
           "in, set [node] data_dir and use `skald ctl user add`, or bind to localhost");
     } else if (std::any_of(options_.listeners.data(), options_.listeners.data() + at_, meets)) {
       add(is_path ? "bind" : "port",

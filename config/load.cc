@@ -109,7 +109,9 @@ bool assign(const Key& key, const Field& field, const SettingValue& value) {
   if (auto* const* target = std::get_if<std::string*>(&field)) {
     const std::optional<std::string> text = as_text(value);
     std::string line = text.value_or("");
-    if (key.name == "statement" || key.name == "select")  // SQL may have several lines
+    constexpr std::string_view kSql[] = {"statement", "select", "sql_login", "sql_rights",
+                                         "sql_superuser"};
+    if (std::ranges::count(kSql, key.name) > 0)  // SQL may have several lines
       std::ranges::replace_if(
           line, [](char c) { return c == '\n' || c == '\r' || c == '\t'; }, ' ');
     const bool fits =
@@ -128,7 +130,7 @@ bool assign(const Key& key, const Field& field, const SettingValue& value) {
   }
   if (const auto* target = std::get_if<ChoiceField>(&field)) {
     const std::optional<std::string> text = as_text(value);
-    const auto found = std::find(key.choices.begin(), key.choices.end(), text.value_or(""));
+    const auto found = std::find(key.choices.begin(), key.choices.end(), text);
     if (found == key.choices.end()) return false;
     *target->value = static_cast<unsigned char>(found - key.choices.begin());
     return true;

@@ -13,6 +13,7 @@
 #include "config/base/text.h"
 #include "config/keys.h"
 #include "config/mosquitto/broker.h"
+#include "config/sql_text.h"
 
 namespace skald::config::mosquitto {
 namespace {
@@ -50,18 +51,11 @@ std::string without_quotes(std::string text) {
 /// Replaces the first parameter by ${username} and the second by ${access}, except in quotes and
 /// comments. Returns nullopt unless the query has exactly `count` parameters.
 std::optional<std::string> with_placeholders(std::string_view sql, int count, bool is_postgresql) {
-  constexpr std::pair<std::string_view, std::string_view> kBrackets[] = {
-      {"'", "'"}, {"\"", "\""}, {"`", "`"}, {"--", "\n"}, {"/*", "*/"}};
   if (sql.find("${") != sql.npos) return std::nullopt;
   std::string made;
   std::set<int> used;
   for (std::size_t length = 0; !sql.empty(); sql.remove_prefix(length)) {
-    length = 1;
-    for (const auto& [open, close] : kBrackets) {
-      if (!sql.starts_with(open)) continue;
-      const std::size_t end = sql.find(close, open.size());
-      length = end == sql.npos ? sql.size() : end + close.size();
-    }
+    length = std::max<std::size_t>(inert_length(sql), 1);
     const bool is_mark = sql[0] == '?' && !is_postgresql;  // there it is an operator of JSON
     int number = used.empty() ? 1 : *used.rbegin() + 1;
     if (is_mark || sql[0] == '$')
