@@ -71,37 +71,48 @@ bool is_conditional(const json_t* rule) {
   return false;
 }
 
+bool is_emqx_action(std::string_view action) {
+  return action == "publish" || action == "subscribe" || action == "all";
+}
+
 /// Reads permissions of the form [{"permission": ..., "action": ..., "topic": ...}, ...].
 Result<GivenRules> read_rules(const json_t* acl) {
   if (json_array_size(acl) > kMaxGivenRules) return Error{"too many permissions"};
   GivenRules given{.sets = {kNoRules}, .complete = false};
-  bool allowed_before = false;
   for (std::size_t i = 0; i < json_array_size(acl); ++i) {
     const json_t* rule = json_array_get(acl, i);
-    const std::string_view permission = text_of(json_object_get(rule, "permission"));
-    const std::string_view action = text_of(json_object_get(rule, "action"));
-    if (permission != "allow" && permission != "deny") {
-      return Error{"`permission` must be allow or deny"};
-    }
-    if (action != "publish" && action != "subscribe" && action != "all") {
-      return Error{"`action` must be publish, subscribe or all"};
-    }
-    const bool deny = permission == "deny";
-    const std::optional<Rule> read = rule_of(text_of(json_object_get(rule, "topic")), deny);
-    if (!deny && (!read || is_conditional(rule))) continue;
-    if (!read) return Error{"a denied `topic` has an unknown placeholder"};
-    if (!rule_problem(read->filter, action != "publish").empty())
-      return Error{"not a topic filter: " + read->filter};
-    // In this format the first matching rule wins, but within a RuleSet a deny rule always wins. To
-    // preserve the order, start a new RuleSet when a deny rule follows an allow rule.
-    if (deny && allowed_before) given.sets.push_back(kNoRules);
-    allowed_before = !deny;
-    add_to(given.sets.back(), action, *read);
+    const auto text = [rule](const char* name) { return text_of(json_object_get(rule, name)); };
+    const bool is_ignored = text("permission") == "allow" && is_emqx_action(text("action")) &&
+                            (is_conditional(rule) || !rule_of(text("topic"), false));
+    if (is_ignored) continue;
+    const Status added =
+        add_emqx_rule(given, text("permission"), text("action"), text("topic"), Conditions{});
+    if (!added) return added.error();
   }
   return given;
 }
 
 }  // namespace
+
+Status add_emqx_rule(GivenRules& given, std::string_view permission, std::string_view action,
+                     std::string_view topic, const Conditions& conditions) {
+  if (permission != "allow" && permission != "deny")
+    return Error{"`permission` must be allow or deny"};
+  if (!is_emqx_action(action)) return Error{"`action` must be publish, subscribe or all"};
+  std::optional<Rule> rule = rule_of(topic, permission == "deny");
+  if (!rule) return Error{"its `topic` has an unknown placeholder"};
+  if (!rule_problem(rule->filter, action != "publish").empty())
+    return Error{"not a topic filter: " + rule->filter};
+  rule->conditions = conditions;
+  // In this format the first matching rule wins, but within a RuleSet a deny rule always wins. To
+  // preserve the order, start a new RuleSet when a deny rule follows an allow rule.
+  const auto ends_allowing = [](const auto& list) { return !list.empty() && !list.back().deny; };
+  const RuleSet& last = given.sets.back();
+  if (rule->deny && (ends_allowing(last.publish) || ends_allowing(last.subscribe)))
+    given.sets.push_back(kNoRules);
+  add_to(given.sets.back(), action, *rule);
+  return {};
+}
 
 Result<GivenRulesRef> read_given_rules(const json_t* acl) {
   if (!json_is_object(acl) && !json_is_array(acl)) return Error{"must be an object or a list"};

@@ -9,8 +9,8 @@
 // A topic that begins with `eq ` is matched literally (Rule::literal). In the second form, a topic
 // that matches no rule is left to the ACL file, or refused if there is no such file.
 //
-// Skald does not evaluate conditions such as `qos`, `retain` or `ipaddr`. To be safe, it ignores an
-// allow rule that has one, and applies such a deny rule unconditionally.
+// In JSON, Skald does not evaluate conditions such as `qos`, `retain` or `ipaddr`. To be safe, it
+// ignores an allow rule that has one, and applies such a deny rule unconditionally.
 #pragma once
 
 #include <memory>
@@ -25,5 +25,9 @@ namespace skald::auth {
 inline constexpr std::size_t kMaxGivenRules = 1000;
 
 Result<GivenRulesRef> read_given_rules(const json_t* acl);
+
+/// Appends a rule of the second form. Requires: the last of the sets is of Dialect::emqx.
+Status add_emqx_rule(GivenRules& given, std::string_view permission, std::string_view action,
+                     std::string_view topic, const Conditions& conditions);
 
 }  // namespace skald::auth

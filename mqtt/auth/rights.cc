@@ -235,6 +235,8 @@ void Rights::add(Action action, const Rule& rule, Dialect dialect, std::string_v
   // A literal rule is about one exact subscription. If it allows that, it also allows receiving.
   if (entry.exact && (action == Action::publish || (action == Action::receive && rule.deny)))
     return;
+  entry.conditions = action == Action::publish ? rule.conditions : Conditions{rule.conditions.qos};
+  has_conditions_ |= entry.conditions != Conditions{};
   std::size_t bad_at = 0;
   if (dialect == Dialect::topic_lines || rule.literal) {
     entry.filter = rule.filter;
@@ -246,14 +248,23 @@ void Rights::add(Action action, const Rule& rule, Dialect dialect, std::string_v
   } else {
     entry.filter = widened(rule.filter, dialect, bad_at);
   }
-  digest_ = absl::HashOf(digest_, action, entry.deny, entry.exact, entry.filter);
+  digest_ =
+      absl::HashOf(digest_, action, entry.deny, entry.exact, entry.filter, entry.conditions.qos);
   entries_[static_cast<std::size_t>(action)].push_back(std::move(entry));
 }
 
+bool Rights::Entry::holds_for(const std::optional<Traits>& traits) const {
+  if (!traits) return !deny || conditions == Conditions{};
+  return (conditions.qos >> static_cast<int>(traits->qos) & 1) != 0 &&
+         conditions.retain.value_or(traits->retain) == traits->retain &&
+         traits->payload_bytes <= conditions.max_payload_bytes;
+}
+
 template <class Matches>
-Rights::Verdict Rights::first(Action action, Matches matches) const {
+Rights::Verdict Rights::first(Action action, Matches matches,
+                              const std::optional<Traits>& traits) const {
   for (const Entry& entry : entries_[static_cast<std::size_t>(action)]) {
-    if (matches(entry)) return {!entry.deny, entry.rule, action};
+    if (entry.holds_for(traits) && matches(entry)) return {!entry.deny, entry.rule, action};
   }
   return {allows_rest_, nullptr, action};
 }
@@ -284,14 +295,16 @@ const Rule* Rights::denies_group(std::string_view subscription) const {
   return verdict.allowed ? nullptr : verdict.rule;
 }
 
-Rights::Verdict Rights::check_subscription(std::string_view subscription) const {
+Rights::Verdict Rights::check_subscription(std::string_view subscription,
+                                           const std::optional<Traits>& traits) const {
   if (const Rule* rule = denies_group(subscription)) return {false, rule, Action::subscribe};
   bool by_group = false;
-  const Verdict verdict = first(Action::subscribe, [&](const Entry& one) {
+  const auto decides = [&](const Entry& one) {
     const bool matches = one.matches_subscription(subscription);
     by_group = matches && one.names_group;
     return matches;
-  });
+  };
+  const Verdict verdict = first(Action::subscribe, decides, traits);
   if (!verdict.allowed || !by_group) return verdict;
   // A group rule allows no topic, because the client chooses a group's filter. Refuse a member that
   // could receive nothing, so that the mistake shows.
@@ -313,11 +326,13 @@ bool Rights::receives_all(std::string_view filter) const {
   return first(Action::receive, decides).allowed;
 }
 
-Rights::Verdict Rights::check(Action action, std::string_view topic) const {
-  if (action == Action::subscribe) return check_subscription(topic);
-  return first(action, [topic](const Entry& one) {
+Rights::Verdict Rights::check(Action action, std::string_view topic,
+                              std::optional<Traits> traits) const {
+  if (action == Action::subscribe) return check_subscription(topic, traits);
+  const auto decides = [topic](const Entry& one) {
     return topic::matches(one.filter, topic) && (one.deny || may_allow(one.filter, topic));
-  });
+  };
+  return first(action, decides, traits);
 }
 
 }  // namespace skald::auth

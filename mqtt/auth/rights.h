@@ -24,6 +24,8 @@
 #include <string_view>
 #include <vector>
 
+#include "mqtt/codec/types.h"
+
 namespace skald::auth {
 
 enum class Action : std::uint8_t { publish, subscribe, receive };
@@ -31,6 +33,22 @@ inline constexpr std::array<std::string_view, 3> kActionNames = {"publish", "sub
 constexpr std::string_view name_of(Action action) {
   return kActionNames[static_cast<std::size_t>(action)];
 }
+
+/// The properties of a publish or subscription that a rule may depend on, beside its topic.
+struct Traits {
+  codec::QoS qos = codec::QoS::at_most_once;
+  bool retain = false;
+  std::uint32_t payload_bytes = 0;
+};
+
+/// The traits for which a rule holds. Only the rows of a database have such conditions.
+struct Conditions {
+  std::uint8_t qos = 0b111;  ///< a bit for each QoS
+  std::optional<bool> retain{};
+  std::uint32_t max_payload_bytes = UINT32_MAX;
+
+  bool operator==(const Conditions&) const = default;
+};
 
 struct Rule {
   std::string filter;  // placeholders not yet replaced
@@ -40,6 +58,7 @@ struct Rule {
   bool literal = false;
   std::string origin{};  // for operators: "role device", "acl:7"; empty: it came with the login
   std::string_view action{};  // as a role has written it; a string literal
+  Conditions conditions{};
 
   bool operator==(const Rule&) const = default;
 };
@@ -115,6 +134,7 @@ class Rights {
          std::uint64_t version, std::uint64_t serial);
 
   bool everything() const { return everything_; }
+  bool has_conditions() const { return has_conditions_; }
   const UserLimits& limits() const { return limits_; }
   std::uint64_t version() const { return version_; }
   std::uint64_t serial() const { return serial_; }
@@ -128,7 +148,8 @@ class Rights {
     Action action = Action::publish;  ///< a shared subscription may fail for lack of `receive`
   };
   /// `topic` is a topic name or, for Action::subscribe, a valid filter, which may be a shared one.
-  Verdict check(Action action, std::string_view topic) const;
+  /// Without `traits`, a rule with conditions counts only if it allows.
+  Verdict check(Action action, std::string_view topic, std::optional<Traits> traits = {}) const;
   bool allows(Action action, std::string_view topic) const { return check(action, topic).allowed; }
   /// Returns the group rule that denies this subscription, or null.
   const Rule* denies_group(std::string_view subscription) const;
@@ -146,17 +167,21 @@ class Rights {
     bool exact = false;       // it matches only a subscription to this very filter
     bool by_overlap = false;  // it allows every subscription that overlaps its filter
     bool names_group = false;
+    Conditions conditions{};
 
+    bool holds_for(const std::optional<Traits>& traits) const;
     bool matches_subscription(std::string_view subscription) const;
   };
 
   void add(Action action, const Rule& rule, Dialect dialect, std::string_view user,
            std::string_view client_id);
   template <class Matches>
-  Verdict first(Action action, Matches matches) const;
-  Verdict check_subscription(std::string_view subscription) const;
+  Verdict first(Action action, Matches matches, const std::optional<Traits>& traits = {}) const;
+  Verdict check_subscription(std::string_view subscription,
+                             const std::optional<Traits>& traits) const;
 
   bool everything_ = false;
+  bool has_conditions_ = false;
   bool allows_rest_ = false;  // the verdict if no entry matches
   std::uint64_t version_;
   std::uint64_t serial_;
