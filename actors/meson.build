@@ -58,6 +58,7 @@ foreach name, unit : shell_units
     cpp_args: ['-DCAF_ENABLE_TYPE_ID_CHECKS', large_unit], dependencies: actors_dependencies)
 endforeach
 subdir('rpc')
+subdir('sql')
 subdir('sink')
-actors = declare_dependency(link_with: [shell_libs, rpc_lib, node_schema_lib, sinks_lib],
+actors = declare_dependency(link_with: [shell_libs, rpc_lib, node_schema_lib, sinks_lib, sql_lib],
   dependencies: [actors_dependencies, gossip, capnp_rpc])

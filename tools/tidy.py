@@ -35,8 +35,9 @@ WITH_TESTS = ["kv", "gossip", "balancers", "mqtt"]
 # process itself.
 OWN_TIMES = [f"actors/{name}" for name in (
     "admin/*", "api/*", "bridge/*", "console/*", "http/*", "monitor/*", "net/*", "backup/*",
-    "sink/*", "state/blocking_ask.h", "broker/authenticator.cc", "broker/connection_actor.*",
-    "broker/connection_log.*", "cluster/balancer_library.cc", "loop/alarm.h",
+    "sink/*", "sql/*", "state/blocking_ask.h", "broker/authenticator.cc",
+    "broker/connection_actor.*", "broker/connection_log.*", "cluster/balancer_library.cc",
+    "loop/alarm.h",
     "node/rules_in_force.cc", "process/logging.cc", "state/core_actors.cc", "store/log_writer.cc")]
 
 Ban = collections.namedtuple("Ban", "rule pattern where but instead")

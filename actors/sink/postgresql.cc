@@ -1,13 +1,13 @@
 // The sink target that writes messages to PostgreSQL. Each batch is one statement, whose parameters
 // are arrays with the values of each column.
 #include <libpq-fe.h>
-#include <poll.h>
 #include <strings.h>
 
 #include <algorithm>
 #include <array>
 
 #include "actors/sink/target.h"
+#include "actors/sql/postgresql_link.h"
 #include "config/base/coding.h"
 #include "config/url.h"
 #include "mqtt/sink/json.h"
@@ -66,22 +66,11 @@ std::vector<std::string> arrays_of(const sink::Rows& batch, bool has_unicode) {
   return arrays;
 }
 
-/// Returns a list such as "a,b,c", rotated left by `times` entries.
-std::string rotated(std::string list, std::size_t times) {
-  for (times %= std::ranges::count(list, ',') + 1; times > 0; --times)
-    list = list.substr(list.find(',') + 1) + "," + list.substr(0, list.find(','));
-  return list;
-}
-
 class PostgresqlTarget final : public Target {
- public:
-  ~PostgresqlTarget() override { PQfinish(link_); }
-
- private:
   static bool is_ok(const Outcome& outcome) { return outcome.kind == Outcome::Kind::taken; }
 
   Outcome deliver(const sink::Rows& batch) override {
-    if (link_ == nullptr) {
+    if (link_.get() == nullptr) {
       if (const Outcome opened = open(); !is_ok(opened)) return failed(opened.why);
     }
     if (batch.empty()) {
@@ -98,7 +87,7 @@ class PostgresqlTarget final : public Target {
   }
 
   bool has_unicode() const {
-    const char* encoding = PQparameterStatus(link_, "server_encoding");
+    const char* encoding = PQparameterStatus(link_.get(), "server_encoding");
     return encoding != nullptr && std::string_view(encoding) == "UTF8";
   }
 
@@ -110,7 +99,7 @@ class PostgresqlTarget final : public Target {
     for (const sink::Message* one : batch) {
       is_sent = is_sent && submit(statement(), arrays_of(sink::rows_of({one}), has_unicode())) &&
                 submit("RELEASE skald") && submit("SAVEPOINT skald") &&
-                PQpipelineSync(link_) != 0 && submit("ROLLBACK TO skald");
+                PQpipelineSync(link_.get()) != 0 && submit("ROLLBACK TO skald");
     }
     if (!is_sent) return broken();
     Outcome sorted = refusal;
@@ -174,54 +163,27 @@ class PostgresqlTarget final : public Target {
     // Use our own error text, because libpq's would repeat the malformed URL.
     std::optional<config::Url> url = config::parse_url(o.url);
     if (!url) return failed("`url` is malformed, or has a parameter that libpq does not know");
-    std::vector<const char*> keys, values;
-    // A later value overrides an earlier one, but libpq ignores empty values.
-    const auto set = [&](const char* key, const char* value) {
-      keys.push_back(key);
-      values.push_back(value);
-    };
+    sql::PostgresqlSettings defaults{{"target_session_attrs", "read-write"}};
     // The password and the certificate that libpq would find in the environment and the home
     // directory are only for the hosts of the node's own file.
     if (!o.is_of_file) {
-      set("password", "/nonexistent");
-      set("sslcert", "/nonexistent");
-      set("gssencmode", "disable");
+      defaults.insert(
+          defaults.end(),
+          {{"password", "/nonexistent"}, {"sslcert", "/nonexistent"}, {"gssencmode", "disable"}});
     }
-    set("application_name", "skald");
-    set("target_session_attrs", "read-write");
-    if (!o.ca_file.empty()) set("sslmode", "verify-full");
-    // Rotate the list of hosts on each attempt. In non-blocking mode, libpq would wait forever for
-    // a first host that does not respond, and never try the others.
-    thread_local std::size_t tries = 0;
-    for (auto& [key, value] : url->parameters) {
-      if (key == "host" || key == "hostaddr" || key == "port") value = rotated(value, tries);
-      set(key.c_str(), value.c_str());
-    }
-    ++tries;
-    set("user", o.user.c_str());
-    set("password", o.password.c_str());
-    set("sslrootcert", o.ca_file.c_str());
-    set("sslcert", o.certificate_file.c_str());
-    set("sslkey", (o.key_file.empty() ? o.certificate_file : o.key_file).c_str());
-    set("client_encoding", "UTF8");
-    set(nullptr, nullptr);
-    // With 0, libpq does not parse `dbname` as another URL.
-    link_ = PQconnectStartParams(keys.data(), values.data(), 0);
-    PQsetNoticeProcessor(
-        link_, [](void*, const char*) {}, nullptr);
-    for (auto step = PGRES_POLLING_WRITING; step != PGRES_POLLING_OK; step = PQconnectPoll(link_)) {
-      if (PQstatus(link_) == CONNECTION_BAD) return broken();
-      if (!await(step == PGRES_POLLING_READING ? POLLIN : POLLOUT)) return timed_out();
-    }
-    return PQsetnonblocking(link_, 1) == 0 && PQenterPipelineMode(link_) != 0 ? Outcome{}
-                                                                              : broken();
+    if (!o.ca_file.empty()) defaults.emplace_back("sslmode", "verify-full");
+    return outcome_of(
+        link_.open(defaults, *url,
+                   {{"user", o.user},
+                    {"password", o.password},
+                    {"sslrootcert", o.ca_file},
+                    {"sslcert", o.certificate_file},
+                    {"sslkey", o.key_file.empty() ? o.certificate_file : o.key_file}}));
   }
 
-  bool await(short events) const {
-    for (pollfd socket{PQsocket(link_), events, 0}; may_wait();) {
-      if (socket.fd < 0 || poll(&socket, 1, kSliceMs) > 0) return true;
-    }
-    return false;
+  Outcome outcome_of(sql::PostgresqlLink::Step step) {
+    using Step = sql::PostgresqlLink::Step;
+    return step == Step::done ? Outcome{} : step == Step::broken ? broken() : timed_out();
   }
 
   /// Each transaction begins with these settings. They make confirmed rows survive a
@@ -242,7 +204,7 @@ class PostgresqlTarget final : public Target {
       sizes.push_back(static_cast<int>(array.size()));
     }
     const std::vector<int> binary(arrays.size(), 1);
-    return PQsendQueryParams(link_, sql.c_str(), static_cast<int>(arrays.size()), nullptr,
+    return PQsendQueryParams(link_.get(), sql.c_str(), static_cast<int>(arrays.size()), nullptr,
                              values.data(), sizes.data(), binary.data(), 0) != 0;
   }
 
@@ -250,22 +212,21 @@ class PostgresqlTarget final : public Target {
   Outcome run(const std::string& sql, const std::vector<std::string>& arrays = {}) {
     state_.clear();
     value_.clear();
-    if (!submit(settings()) || !submit(sql, arrays) || PQpipelineSync(link_) == 0) return broken();
+    if (!submit(settings()) || !submit(sql, arrays) || PQpipelineSync(link_.get()) == 0)
+      return broken();
     const Outcome outcome = read_to_sync();
     const bool is_over =
-        outcome.kind == Outcome::Kind::failed || PQtransactionStatus(link_) == PQTRANS_IDLE;
+        outcome.kind == Outcome::Kind::failed || PQtransactionStatus(link_.get()) == PQTRANS_IDLE;
     return is_over ? outcome : broken();
   }
 
   /// Returns the first error before the next sync, if any.
   Outcome read_to_sync() {
     Outcome outcome;
-    for (bool is_of_settings = true; PQstatus(link_) != CONNECTION_BAD;) {
-      for (int unsent; (unsent = PQflush(link_)) != 0 || PQisBusy(link_) != 0;) {
-        if (unsent >= 0 && !await(unsent > 0 ? POLLIN | POLLOUT : POLLIN)) return timed_out();
-        if (unsent < 0 || PQconsumeInput(link_) == 0) return broken();
-      }
-      const std::unique_ptr<PGresult, void (*)(PGresult*)> result(PQgetResult(link_), PQclear);
+    for (bool is_of_settings = true; PQstatus(link_.get()) != CONNECTION_BAD;) {
+      if (const Outcome ready = outcome_of(link_.await_result()); !is_ok(ready)) return ready;
+      const std::unique_ptr<PGresult, void (*)(PGresult*)> result(PQgetResult(link_.get()),
+                                                                  PQclear);
       if (!result) {  // the end of one statement's results
         is_of_settings = false;
         if (!may_wait()) return timed_out();
@@ -295,10 +256,10 @@ class PostgresqlTarget final : public Target {
   }
 
   Outcome broken() const {
-    return failure("the connection to PostgreSQL fails", PQerrorMessage(link_));
+    return failure("the connection to PostgreSQL fails", PQerrorMessage(link_.get()));
   }
 
-  PGconn* link_ = nullptr;
+  sql::PostgresqlLink link_{[this] { return may_wait(); }};
   std::string key_ = "id, time";  // the columns of the table's primary key
   std::string state_;             // SQLSTATE of the last statement's error; empty: none
   std::string value_;             // the first value that the last statement returned
