@@ -27,6 +27,15 @@ void examine_stored(const Directory& directory, const codec::Connect& connect, A
   result.identity = std::make_shared<const Identity>(std::move(*identity));
 }
 
+bool is_for_database(const Directory& directory, const codec::Connect& connect) {
+  if (!directory.has_database_logins() || connect.password.value_or("").empty()) return false;
+  if (!connect.user_name) return !directory.database()->login.has(config::Query::username);
+  if (const Account* account = directory.by_login(*connect.user_name))
+    return !directory.hides_row(account->identity->tenant, account->identity->user);
+  const Claims named = claims_of_login(*connect.user_name);
+  return !directory.hides_row(named.tenant.value_or(std::string(kDefaultTenant)), named.user);
+}
+
 }  // namespace
 
 Admission examine(const Directory& directory, const codec::Connect& connect, const Origin& origin,
@@ -62,6 +71,11 @@ Admission examine(const Directory& directory, const codec::Connect& connect, con
   }
   if (directory.has_login_service() && !asked) {
     result.outcome = Admission::Outcome::ask_service;
+    return result;
+  }
+  result.may_look_up = is_for_database(directory, connect);
+  if (result.may_look_up && !directory.by_login(connect.user_name.value_or(""))) {
+    result.outcome = Admission::Outcome::look_up;
     return result;
   }
   const bool named = connect.user_name.has_value();

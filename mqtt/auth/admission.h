@@ -14,7 +14,7 @@
 namespace skald::auth {
 
 struct Admission {
-  enum class Outcome : std::uint8_t { refuse, admit, verify, check_token, ask_service };
+  enum class Outcome : std::uint8_t { refuse, admit, verify, check_token, ask_service, look_up };
 
   Outcome outcome = Outcome::refuse;
   codec::ReasonCode reason = codec::ReasonCode::not_authorized;  // set for Outcome::refuse
@@ -23,7 +23,8 @@ struct Admission {
   // For Outcome::verify: the user exists. If false, `password` is a decoy, and the login fails even
   // if it matches.
   bool known = false;
-  const char* why = "";  // for Outcome::refuse: a literal for the log
+  bool may_look_up = false;  // for Outcome::verify: if the password is wrong, ask the database
+  const char* why = "";      // for Outcome::refuse: a literal for the log
 };
 
 /// Decides how to authenticate a CONNECT. The first case that applies wins:
@@ -32,6 +33,7 @@ struct Admission {
 /// * Tokens are configured and the password looks like one: the token is checked.
 /// * An HTTP login service is configured: it is asked. If it leaves the decision to Skald, call
 ///   this again with `asked` set.
+/// * A database has logins, and no file or stored user has a password for the name: it is asked.
 /// * The client sent no name, or no users, tokens or login service are configured: the client is
 ///   anonymous, and is refused unless anonymous clients are allowed.
 /// * Otherwise the password is checked, even if anonymous clients are allowed.

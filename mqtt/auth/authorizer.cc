@@ -3,6 +3,7 @@
 #include <absl/hash/hash.h>
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "mqtt/topic/streams.h"
@@ -13,6 +14,7 @@ void Authorizer::set_directory(DirectoryRef directory) {
   directory_ = std::move(directory);
   version_ = directory_ ? directory_->version() : 0;
   by_user_.clear();
+  by_rows_ = {};
   verdicts_.clear();
 }
 
@@ -31,10 +33,17 @@ RightsRef Authorizer::compile(const Identity& identity, const Policy& policy,
   // name. If the user has no file-based account, they also depend on how the client logged in.
   const bool by_name = identity.credential == 0 ||
                        (directory_ && directory_->by_user(identity.tenant, identity.user));
-  if (own || identity.given || !by_name) return make();
+  const bool by_rows = identity.given && identity.lookup;
+  if (own || (!by_rows && (identity.given || !by_name))) return make();
   std::string key = identity.tenant;
-  key.push_back('\0');
-  RightsRef& shared = by_user_[key.append(identity.user).append(1, '\0').append(policy.roles)];
+  key.append(1, '\0').append(identity.user).append(1, '\0').append(policy.roles);
+  if (by_rows) {
+    key.append(1, '\0').append(std::to_string(std::bit_cast<std::uintptr_t>(identity.given.get())));
+    RightsRef rights = by_rows_.find(key);
+    if (!rights) by_rows_.put(key, rights = make());
+    return rights;
+  }
+  RightsRef& shared = by_user_[key];
   if (!shared) shared = make();
   return shared;
 }
@@ -48,12 +57,12 @@ const Rights& Authorizer::rights_of(Access& access, std::string_view client_id) 
 }
 
 bool Authorizer::look_up(Access& access, Action action, std::string_view client_id,
-                         std::string_view topic) {
+                         std::string_view topic, std::optional<Traits> traits) {
   const Rights& rights = rights_of(access, client_id);
   if (rights.everything()) return true;
-  if (topic.size() > kMaxCachedTopic) {
+  if (topic.size() > kMaxCachedTopic || (traits && rights.has_conditions())) {
     ++counters_.judged;
-    return rights.allows(action, topic);
+    return rights.check(action, topic, traits).allowed;
   }
   if (verdicts_.empty()) verdicts_.resize(kVerdicts);
   const std::size_t slot =
@@ -70,8 +79,9 @@ bool Authorizer::look_up(Access& access, Action action, std::string_view client_
 }
 
 Decision Authorizer::decide_slowly(Access& access, Action action, std::string_view client_id,
-                                   std::string_view topic, std::uint64_t now_ms) {
-  const auto by_rules = [&] { return look_up(access, action, client_id, topic); };
+                                   std::string_view topic, std::uint64_t now_ms,
+                                   std::optional<Traits> traits) {
+  const auto by_rules = [&] { return look_up(access, action, client_id, topic, traits); };
   if (!access.service) return by_rules() ? Decision::allowed : Decision::denied;
   if (action != Action::subscribe) return access.service->decide(action, topic, now_ms, by_rules);
   // The service is not told the group, so the group rules hold beside its answer.
@@ -82,7 +92,7 @@ Decision Authorizer::decide_slowly(Access& access, Action action, std::string_vi
 Decision Authorizer::decide(const Identity& identity, Action action, std::string_view client_id,
                             std::string_view topic) {
   if (!directory_) return Decision::denied;
-  if (directory_->has_vouchers() || directory_->has_rights_service()) {
+  if (directory_->has_outside_rights()) {
     if (identity.is_own()) return Decision::unknown;
     const auto user = action == Action::publish
                           ? directory_->stored_user(identity.tenant, identity.user)
@@ -111,8 +121,8 @@ bool Authorizer::may_consume(Access& access, std::string_view client_id,
 }
 
 bool Authorizer::knows_absent_clients() const {
-  return !directory_ || (!directory_->has_vouchers() && !directory_->has_rights_service() &&
-                         !directory_->default_roles().depend_on_listener());
+  return !directory_ ||
+         (!directory_->has_outside_rights() && !directory_->default_roles().depend_on_listener());
 }
 
 }  // namespace skald::auth

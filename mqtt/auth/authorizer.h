@@ -3,8 +3,8 @@
 //
 // Owned by the loop; does no I/O. Unrestricted clients take an inline fast path. For other clients,
 // the authorizer tries a cache of kVerdicts recent results before it evaluates the rules. Clients
-// of the same file-based account share their compiled rules. Rules that contain the client id, or
-// that came with the login, are compiled per client.
+// of the same file-based account, or with the same rows of a database, share their compiled rules.
+// Rules that contain the client id, or that came with a token or service, are compiled per client.
 #pragma once
 
 #include <absl/container/flat_hash_map.h>
@@ -18,6 +18,7 @@
 #include "mqtt/auth/decision.h"
 #include "mqtt/auth/directory.h"
 #include "mqtt/auth/service_rights.h"
+#include "mqtt/auth/weak_cache.h"
 
 namespace skald::auth {
 
@@ -41,21 +42,22 @@ class Authorizer {
   /// The present rules; null: nobody may do anything.
   const DirectoryRef& directory() const { return directory_; }
 
+  /// The fast path of decide(), which nearly every message takes. False means only "ask decide()".
+  bool allows_everything(const Access& access) const {
+    return access.rights && access.rights->version() == version_ && access.rights->everything() &&
+           !access.service;
+  }
   /// Checks a permission of a connected client. `topic` is a topic name or, for Action::subscribe,
   /// a valid filter, shared or not. For a will, use Action::publish. The result can be `unknown`
   /// only if an HTTP service decides (Access::service).
   Decision decide(Access& access, Action action, std::string_view client_id, std::string_view topic,
-                  std::uint64_t now_ms) {
-    // Nearly every message takes this path.
-    if (access.rights && access.rights->version() == version_ && access.rights->everything() &&
-        !access.service) {
-      return Decision::allowed;
-    }
-    return decide_slowly(access, action, client_id, topic, now_ms);
+                  std::uint64_t now_ms, std::optional<Traits> traits = {}) {
+    if (allows_everything(access)) return Decision::allowed;
+    return decide_slowly(access, action, client_id, topic, now_ms, traits);
   }
   /// Checks a permission of an offline session, for which only the tenant and user are known.
-  /// Returns `unknown` if tokens or HTTP services are configured, because they may have given the
-  /// client other rights, and if its rights depend on its listener.
+  /// Returns `unknown` if tokens, HTTP services or a database are configured, because they may have
+  /// given the client other rights, and if its rights depend on its listener.
   Decision decide(const Identity& identity, Action action, std::string_view client_id,
                   std::string_view topic);
   /// True if decide() can authorize all offline sessions.
@@ -98,9 +100,11 @@ class Authorizer {
   };
 
   Decision decide_slowly(Access& access, Action action, std::string_view client_id,
-                         std::string_view topic, std::uint64_t now_ms);
+                         std::string_view topic, std::uint64_t now_ms,
+                         std::optional<Traits> traits);
   const Rights& rights_of(Access& access, std::string_view client_id);
-  bool look_up(Access& access, Action action, std::string_view client_id, std::string_view topic);
+  bool look_up(Access& access, Action action, std::string_view client_id, std::string_view topic,
+               std::optional<Traits> traits);
   RightsRef compile(const Identity& identity, const Policy& policy, std::string_view client_id);
 
   DirectoryRef directory_;
@@ -109,6 +113,8 @@ class Authorizer {
   std::vector<Verdict> verdicts_;
   // Compiled rights that the clients of one user share, keyed by tenant, user and roles.
   absl::flat_hash_map<std::string, RightsRef> by_user_;
+  // The same for clients with the same rows of the database, keyed by the address of those, too.
+  WeakCache<Rights> by_rows_;
   std::uint64_t last_serial_ = 0;
   Counters counters_;
 };

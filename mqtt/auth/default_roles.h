@@ -19,23 +19,27 @@ struct DefaultRoles {
   std::string service{};
   std::string anonymous{};
   std::string others{};
+  std::string database{};
 
   static DefaultRoles of(const config::Options& options) {
     const config::AuthOptions& auth = options.auth;
-    DefaultRoles roles{{}, auth.token_role, auth.http_role, auth.anonymous_role, auth.default_role};
+    DefaultRoles roles{
+        {}, auth.token_role, auth.http_role, auth.anonymous_role, auth.default_role, auth.sql_role};
     for (const config::Listener& one : options.listeners)
       roles.listeners.push_back(one.default_role);
     return roles;
   }
 
   /// The setting of the client's listener, or else that of its source of identity, or else
-  /// `others`.
-  std::string_view of(const Identity& identity) const {
+  /// `others`. For a client that `has_rows` of rights in the database, `database` takes the place
+  /// of `others`.
+  std::string_view of(const Identity& identity, bool has_rows) const {
     if (!identity.listener_role.empty()) return identity.listener_role;
     if (identity.user.empty() && !anonymous.empty()) return anonymous;
     if (identity.credential == kByToken && !token.empty()) return token;
     if (identity.credential == kByService && !service.empty()) return service;
-    return others;
+    return has_rows || (identity.credential == kByDatabase && !database.empty()) ? database
+                                                                                 : others;
   }
   bool depend_on_listener() const { return !std::ranges::all_of(listeners, std::ranges::empty); }
   /// True if some setting applies to every client.
@@ -50,7 +54,7 @@ struct DefaultRoles {
       all.append(one).append(one.empty() ? "" : ",");
     };
     std::ranges::for_each(listeners, add);
-    for (const std::string* one : {&token, &service, &anonymous, &others}) add(*one);
+    for (const std::string* one : {&token, &service, &anonymous, &others, &database}) add(*one);
     return all;
   }
 };

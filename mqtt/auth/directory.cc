@@ -33,7 +33,12 @@ std::uint64_t hash_of(std::string_view text, std::uint64_t seed) {
 
 bool is_vouched(std::uint64_t credential) {
   return credential == kByCertificate || credential == kByKey || credential == kByToken ||
-         credential == kByService;
+         credential == kByService || credential == kByDatabase;
+}
+
+/// True if its login name lacks its tenant.
+bool is_moved(const Account& account) {
+  return account.identity->tenant != kDefaultTenant && account.login == account.identity->user;
 }
 
 }  // namespace
@@ -83,18 +88,19 @@ void Directory::inherit(const Directory& before) {
   const auto refuse = [this](const std::string& name) {
     if (!files_->removed.insert(name).second) return;
     warn("a user has left the files, so " + name +
-         " is refused with a certificate, token or service, "
+         " is refused with a certificate, token, service or database, "
          "too, until it is added again");
   };
   for (const Account& account : before.accounts()) {
     const Identity& was = *account.identity;
-    const bool is_moved = was.tenant != kDefaultTenant && account.login == was.user;
     const bool loses_lines = before.files_->access.contains(&account) &&
-                             (!has_access_list() || listed_rules(was, nullptr) == nullptr);
-    if ((account.rules || loses_lines || is_moved) && by_user(was.tenant, was.user) == nullptr)
+                             (before.has_database_logins() || !has_access_list() ||
+                              listed_rules(was, nullptr) == nullptr);
+    if ((account.rules || loses_lines || is_moved(account)) &&
+        by_user(was.tenant, was.user) == nullptr)
       refuse(was.tenant + "/" + was.user);
     // Without its account, the bare name would lead into the default tenant.
-    if (is_moved && by_login(was.user) == nullptr) refuse(spelled_out(was.user));
+    if (is_moved(account) && by_login(was.user) == nullptr) refuse(spelled_out(was.user));
   }
 }
 
@@ -178,6 +184,13 @@ const Account* Directory::by_login(std::string_view login) const {
 const Account* Directory::by_user(std::string_view tenant, std::string_view user) const {
   const auto found = files_->by_user.find(user_key(tenant, user));
   return found == files_->by_user.end() ? nullptr : &files_->source.accounts[found->second];
+}
+
+bool Directory::hides_row(std::string_view tenant, std::string_view user) const {
+  if (const Account* account = by_user(tenant, user))
+    return account->rules || is_moved(*account) || files_->access.contains(account);
+  const std::optional<StoredUser> stored = stored_user(tenant, user);
+  return stored && !stored->credential().text().empty();
 }
 
 const Account& Directory::decoy(std::string_view login) const {
@@ -291,16 +304,15 @@ void Directory::list_users(std::size_t most, records::Changes& changes) const {
       if (before.empty() || (before == kHadLines && had != before))
         changes.push_back({std::move(key), std::string(had)});
     };
-    const bool is_moved = who.tenant != kDefaultTenant && account.login == who.user;
     if (const auto stored = find_user(*records_, who.tenant, who.user);
         stored && !stored->is_deleted()) {
       list(who.tenant, kHidStoredUser);
-    } else if (admits_unlisted() && (account.rules || is_moved)) {
+    } else if (admits_unlisted() && (account.rules || is_moved(account))) {
       list(who.tenant, kHadRules);
     } else if (admits_unlisted() && files_->access.contains(&account)) {
-      list(who.tenant, kHadLines);
+      list(who.tenant, has_database_logins() ? kHadRules : kHadLines);
     }
-    if (admits_unlisted() && is_moved) list(kDefaultTenant, kHadRules);  // see inherit()
+    if (admits_unlisted() && is_moved(account)) list(kDefaultTenant, kHadRules);  // see inherit()
     if (changes.size() >= most) return;
   }
 }
@@ -344,6 +356,7 @@ bool Directory::accepts(std::uint64_t voucher) const {
   if (voucher == kByCertificate) return files_->source.certified_users;
   if (voucher == kByKey) return files_->source.keyed_users;
   if (voucher == kByToken) return files_->source.tokens != nullptr;
+  if (voucher == kByDatabase) return has_database_logins();
   return voucher == kByService && files_->source.login_service;
 }
 
@@ -400,6 +413,7 @@ ConnectVerdict Directory::verdict_on(const LoginAnswer& answer) const {
 
 bool Directory::is_stale(const Identity& identity, bool loopback) const {
   if (identity.is_own()) return false;
+  if (identity.credential == kByDatabase && hides_row(identity.tenant, identity.user)) return true;
   if (is_vouched(identity.credential)) {
     if (identity.bare_name.empty()) return !accepts(identity.credential);
     const IdentityRef now =
@@ -464,10 +478,17 @@ const RuleSet* Directory::listed_rules(const Identity& identity, const Account* 
   return own == list.users.end() ? nullptr : &own->second.rules;
 }
 
+bool Directory::lacks_rows(const Identity& identity) const {
+  return database() && database()->rights.is_set() && !identity.given &&
+         policy_of_user(identity).by_default;
+}
+
 Policy Directory::policy_of(const Identity& identity) const {
   Policy policy = policy_of_user(identity);
   if (!identity.given || policy.why_none != nullptr) return policy;
-  if (identity.given->complete || !has_access_list()) policy = {};
+  // Rows of the database yield to a user's own rules, and leave the rest to the default roles.
+  if (identity.lookup && !policy.by_default) return policy;
+  if (identity.given->complete || (!has_access_list() && !identity.lookup)) policy = {};
   auto at = policy.sets.begin();
   for (const RuleSet& set : identity.given->sets) at = policy.sets.insert(at, &set) + 1;
   return policy;
@@ -494,9 +515,13 @@ Policy Directory::policy_of_user(const Identity& identity) const {
   const std::optional<AccessList>& list = files_->source.access_list;
   if (const RuleSet* own = list ? listed_rules(identity, account) : nullptr)
     return {{own, &list->everyone}};
-  const std::string_view roles = identity.given ? kRoleNone : default_roles().of(identity);
-  Policy policy =
-      roles.empty() && !list ? Policy{{&everything_}, kRoleAll} : policy_of_roles(roles);
+  // Rows that are not read yet may deny, so nothing is allowed until then.
+  const bool has_rows = identity.given && identity.lookup;
+  if (!identity.given && database() && database()->rights.is_set()) return {.by_default = true};
+  const std::string_view roles =
+      identity.given && !has_rows ? kRoleNone : default_roles().of(identity, has_rows);
+  Policy policy = roles.empty() && !list && !has_rows ? Policy{{&everything_}, kRoleAll}
+                                                      : policy_of_roles(roles);
   policy.by_default = true;
   if (list && policy.why_none == nullptr) policy.sets.insert(policy.sets.begin(), &list->everyone);
   return policy;

@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "config/base/result.h"
+#include "config/database.h"
 #include "mqtt/auth/authority.h"
 #include "mqtt/auth/default_roles.h"
 #include "mqtt/auth/identity.h"
@@ -72,6 +73,7 @@ struct DirectorySource {
   TokenRulesRef operator_tokens{};  // the same for operator_logins.h
   bool login_service = false;       // an HTTP service is configured to check logins
   bool rights_service = false;      // an HTTP service is configured to check topic permissions
+  config::DatabaseRef database{};   // null: none is configured
   DefaultRoles default_roles{};
   std::uint64_t seed = 0;  // randomizes which account stands in for an unknown name; see decoy()
   // The version of this set of users and rules. Rights that were compiled for a different version
@@ -121,6 +123,9 @@ class Directory {
   /// False if an operator has disabled or deleted the user or its tenant.
   bool is_enabled(const Identity& identity) const;
 
+  /// True if the database cannot log in this user: it is a stored user with a credential, or an
+  /// account with rules or a tenant of its own. Those stay refused when they are deleted (P11).
+  bool hides_row(std::string_view tenant, std::string_view user) const;
   /// Finds an account that is defined in a file. Returns null if there is none.
   const Account* by_login(std::string_view login) const;
   const Account* by_user(std::string_view tenant, std::string_view user) const;
@@ -167,10 +172,16 @@ class Directory {
   const TokenRulesRef& operator_tokens() const { return files_->source.operator_tokens; }
   bool has_login_service() const { return files_->source.login_service; }
   bool has_rights_service() const { return files_->source.rights_service; }
-  /// True if tokens or an HTTP login service are configured. These can introduce users of any
-  /// tenant, with rules of their own.
-  bool has_vouchers() const { return files_->source.tokens || files_->source.login_service; }
-  /// True if users without an account can log in, by certificate, key, token or HTTP service.
+  const config::DatabaseRef& database() const { return files_->source.database; }
+  bool has_database_logins() const { return database() && database()->login.is_set(); }
+  /// True if the database has rights for this client, which have not been read.
+  bool lacks_rows(const Identity& identity) const;
+  /// True if tokens, an HTTP service or a database can introduce users of any tenant, with rules of
+  /// their own.
+  bool has_vouchers() const { return tokens() || has_login_service() || has_database_logins(); }
+  /// True if a client may have rights that are known only while it is connected.
+  bool has_outside_rights() const { return has_vouchers() || has_rights_service() || database(); }
+  /// True if users without an account can log in, by any of those, a certificate or a key.
   bool admits_unlisted() const {
     return accepts(kByCertificate) || accepts(kByKey) || has_vouchers();
   }

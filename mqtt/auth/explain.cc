@@ -14,16 +14,16 @@ namespace {
 std::string words_for(const Rights::Verdict& verdict, const Policy& policy,
                       const Identity& identity) {
   const std::string action(name_of(verdict.action));
+  const std::string given = identity.lookup ? "its rows of the database" : "the acl of its login";
   if (const Rule* rule = verdict.rule) {
-    return (rule->origin.empty() ? "the acl of its login" : rule->origin) +
-           (rule->deny ? ": deny " : ": allow ") +
+    return (rule->origin.empty() ? given : rule->origin) + (rule->deny ? ": deny " : ": allow ") +
            (rule->action.empty() ? action : std::string(rule->action)) + " " + rule->filter;
   }
   const std::string role = policy.by_default ? "the default role " : "the role ";
   if (verdict.allowed) return role + "all allows everything";
   return "no rule in " +
-         (identity.given         ? "the acl of its login"
-          : policy.roles.empty() ? "the files"
+         (identity.given && (!identity.lookup || policy.by_default) ? given
+          : policy.roles.empty()                                    ? "the files"
                                  : role + std::string(policy.roles)) +
          " allows it to " + action;
 }
@@ -42,6 +42,7 @@ IdentityRef identity_by(const Directory& users, const std::string& login, std::s
     claims.credential = by == "certificate" ? kByCertificate
                         : by == "psk"       ? kByKey
                         : by == "token"     ? kByToken
+                        : by == "database"  ? kByDatabase
                                             : kByService;
     return users.identify(std::move(claims));
   }
@@ -57,9 +58,13 @@ Explanation explain(const Directory& users, const Identity& identity, Action act
                     std::string_view client_id, std::string_view topic) {
   const Policy policy = users.policy_of(identity);
   if (policy.why_none != nullptr) return {Decision::denied, policy.why_none};
+  if (users.lacks_rows(identity))
+    return {Decision::unknown, "the database decides; `login test` shows its rules"};
   const Rights rights(policy.sets, identity.user, client_id, 0, 0);
   const Rights::Verdict verdict = rights.check(action, topic);
   const std::string words = words_for(verdict, policy, identity);
+  if (identity.credential == kByDatabase && !identity.lookup && policy.by_default)
+    return {Decision::unknown, "unless its row has rights, which `login test` shows: " + words};
   const bool by_group = action == Action::subscribe && rights.denies_group(topic) != nullptr;
   if (users.has_rights_service() && !identity.given && !by_group)
     return {Decision::unknown,
@@ -72,14 +77,15 @@ Result<IdentityRef> supposed_identity(const Directory& users,
                                       const std::string& login, std::string_view by,
                                       std::uint64_t port) {
   IdentityRef identity = login == "-" ? users.anonymous() : nullptr;
-  for (const std::string_view one : {"password", "certificate", "psk", "token", "service"}) {
+  for (const std::string_view one :
+       {"password", "certificate", "psk", "token", "service", "database"}) {
     if (!identity && (by.empty() || by == one)) identity = identity_by(users, login, one);
   }
   if (!identity) {
-    return Error{
-        by.empty()
-            ? "there is no such user; - stands for an anonymous client"
-            : "this user cannot log in that way: password, certificate, psk, token or service"};
+    return Error{by.empty()
+                     ? "there is no such user; - stands for an anonymous client"
+                     : "this user cannot log in that way: password, certificate, psk, token, "
+                       "service or database"};
   }
   const std::string_view print =
       stored_credential(users, identity->tenant, identity->user).fingerprint;
@@ -129,6 +135,7 @@ std::string login_words(const Directory& users, const Identity& identity) {
                          : identity.credential == kByKey       ? "by pre-shared key"
                          : identity.credential == kByToken     ? "by token"
                          : identity.credential == kByService   ? "by service"
+                         : identity.credential == kByDatabase  ? "by database"
                                                                : "by password";
   return by + (is_listed ? "" : ", as a name that is not among the users");
 }
@@ -169,7 +176,8 @@ std::vector<std::string> role_warnings(const Directory& users) {
   std::vector<std::string> lines;
   const records::Table& table = *users.records();
   if (table.count(records::Kind::role) > 0 && !users.has_access_list() &&
-      !users.default_roles().are_complete()) {
+      !users.default_roles().are_complete() &&
+      !(users.database() && users.database()->rights.is_set())) {
     lines.emplace_back(
         "a client without a role gets the default role all, and may do everything; set "
         "[auth] default_role = \"none\", or \"all\" if that is meant");

@@ -188,6 +188,14 @@ void FailureLimiter::failed(std::string_view name, std::string_view address, std
   count_for(key_of(kAnyTenant, {}, network));
 }
 
+void FailureLimiter::guessed(std::string_view name, std::string_view address,
+                             std::uint64_t now_ms) {
+  const std::string network = network_of(address);
+  if (find_friend(name, network, now_ms) != nullptr)
+    return count(take(friends_, key_of(kFriend, name, network), now_ms), now_ms);
+  if (options_.by_user != 0) count(take(places_, key_of(kUser, name), now_ms), now_ms);
+}
+
 void FailureLimiter::succeeded(std::string_view name, std::string_view address,
                                std::uint64_t now_ms, const Fingerprint* login, bool proved) {
   const std::string network = network_of(address);

@@ -84,6 +84,8 @@ class FailureLimiter {
   /// as a repeated one.
   void failed(std::string_view name, std::string_view address, std::uint64_t now_ms,
               const Fingerprint* login = nullptr);
+  /// Counts a wrong password of a login that another source may still admit, against its name only.
+  void guessed(std::string_view name, std::string_view address, std::uint64_t now_ms);
   /// Records a successful login. Set `proved` if the client presented a secret. An address is
   /// allowed more failures the more users have logged in from it with a secret.
   void succeeded(std::string_view name, std::string_view address, std::uint64_t now_ms,

@@ -1,8 +1,8 @@
 // The identity of a client, and the claims that it is made from.
 //
-// Does no I/O. Every login method (password, SCRAM, certificate, token, HTTP service) produces
-// Claims. make_identity() validates them, so the same naming rules apply to all methods. If the
-// claims have no tenant, Directory::identify() adds it first.
+// Does no I/O. Every login method (password, SCRAM, certificate, key, token, HTTP service,
+// database) produces Claims. make_identity() validates them, so the same naming rules apply to all
+// methods. If the claims have no tenant, Directory::identify() adds it first.
 #pragma once
 
 #include <cstdint>
@@ -71,6 +71,8 @@ struct Claims {
   std::shared_ptr<const TokenOrigin> token{};
 };
 
+struct Lookup;
+
 /// An authenticated client. It is immutable, so all clients that log in with the password of
 /// one file-based account share one instance.
 struct Identity {
@@ -89,6 +91,8 @@ struct Identity {
   /// The wall time at which its token or certificate was issued; 0 if the token does not tell.
   std::uint64_t signed_ms = kNotSigned;
   std::shared_ptr<const TokenOrigin> token{};  ///< null unless `credential` is kByToken
+  /// Set if its login or rights come from the database. `given` then has the rules of its rows.
+  std::shared_ptr<const Lookup> lookup{};
 
   bool is_own() const { return kind != ClientKind::network; }
 };

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "mqtt/auth/mosquitto_files.h"
+#include "mqtt/auth/stored_hash.h"
 
 namespace skald::auth {
 
@@ -51,6 +52,20 @@ class Loader {
       source.operator_tokens = token_rules(
           "[admin] login_key_file", admin.login_key_file,
           {admin.login_issuer, admin.login_audience, admin.login_user, admin.login_tenant});
+  }
+
+  void database(const config::AuthOptions& auth) {
+    if (auth.sql_url.empty()) return;
+    Result<config::Database> database = config::database_of(auth);
+    if (!database) return lines("[auth] " + database.error().message);
+    if (const Status known = check_hash_algorithm(auth.sql_hash); !known)
+      return fail("[auth] sql_hash", known.error().message);
+    if (!auth.sql_password_file.empty()) {
+      const Result<std::string> text = read_(auth.sql_password_file);
+      if (!text) return fail("[auth] sql_password_file", text.error().message);
+      database->url.password = text->substr(0, text->find_first_of("\r\n"));
+    }
+    source.database = std::make_shared<const config::Database>(std::move(*database));
   }
 
   const std::string& errors() const { return errors_; }
@@ -148,6 +163,7 @@ Result<DirectoryRef> load_directory(const config::Options& options, const ReadFi
   loader.password_file(options.auth.password_file);
   loader.acl_file(options.auth.acl_file);
   loader.tokens(options.auth, options.admin);
+  loader.database(options.auth);
   if (!loader.errors().empty()) return Error{loader.errors()};
   return Directory::make(std::move(loader.source), before);
 }

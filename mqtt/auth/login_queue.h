@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "mqtt/auth/failure_limiter.h"
+#include "mqtt/auth/lookup.h"
 #include "mqtt/auth/password.h"
 #include "mqtt/tenant/budget.h"
 #include "mqtt/tenant/fair_pool.h"
@@ -31,13 +32,16 @@ struct Login {
   PasswordHash hash{};
   std::uint64_t rules = 0;  // version of the directory that `hash` comes from
   std::uint64_t deadline_ms = 0;
-  // Set only for SCRAM logins, which have no password to verify. True if the client's proof was
-  // right.
+  // Set only if there is no password to verify, as with SCRAM. True if the proof was right.
   std::optional<bool> proved{};
   std::string question{};  // if not empty, send this to the HTTP service instead of checking a hash
   std::string user_name{};  // the user name that the client sent; set only if `question` is set
+  LookupRef lookup{};       // if set, ask the database first
+  LookupRef fallback{};     // if set, ask the database when `hash` does not match
   // Set by the scheduler.
+  LookupResultRef found{};  // takes the place of `lookup`
   FailureLimiter::Fingerprint fingerprint{};
+  bool has_failed = false;  // the same login has failed before
   bool is_variant = false;
 };
 

@@ -4,6 +4,10 @@
 
 namespace skald::auth {
 
+static bool tries_password(const Login& login) {
+  return !login.lookup || login.lookup->tries_password();
+}
+
 LoginScheduler::LoginScheduler(const Options& options, std::uint64_t seed,
                                const std::string& secret, TenantOpen open)
     : open_(std::move(open)),
@@ -48,23 +52,33 @@ bool LoginScheduler::is_blocked(const Login& login, std::uint64_t now_ms) const 
 }
 
 /// Answers the login at once if a failure limit blocks it or its result is cached. Returns true if
-/// it was answered.
+/// it was answered, or passed on.
 bool LoginScheduler::settle(const Login& login, std::uint64_t now_ms) {
+  if (!tries_password(login)) return false;
   if (is_blocked(login, now_ms)) {
     answer(login, LoginResult::limited);
     return true;
   }
-  // Not cached here: the HTTP service's answer may change at any time.
-  if (!login.question.empty()) return false;
+  // Not cached here: the answer of the HTTP service or the database may change at any time.
+  if (!login.question.empty() || login.lookup) return false;
   if (right_.has(right(login), login.tenant, now_ms) && login.known) {
     limiter_.succeeded(login.name, login.address, now_ms);
     answer(login, LoginResult::yes);
   } else if (wrong_.has(wrong(login), login.tenant, now_ms)) {
+    if (falls_back(login, now_ms)) return true;
     refuse(login, now_ms);  // this password has failed before, so do not count it as a new guess
   } else {
     return false;
   }
   ++remembered_;
+  return true;
+}
+
+/// Passes a login with a wrong password on to the database, if it may have a row there.
+bool LoginScheduler::falls_back(Login login, std::uint64_t now_ms) {
+  if (!login.fallback) return false;
+  login.lookup = std::exchange(login.fallback, nullptr);
+  enqueue(std::move(login), now_ms);
   return true;
 }
 
@@ -76,9 +90,9 @@ void LoginScheduler::refuse(const Login& login, std::uint64_t now_ms) {
   answer(login, blocked ? LoginResult::limited : LoginResult::no);
 }
 
-/// Answers a login whose SCRAM exchange has finished. Failed exchanges count against the same
-/// limits as wrong passwords.
-void LoginScheduler::judge_exchange(const Login& login, std::uint64_t now_ms) {
+/// Answers a login that a SCRAM exchange or the database has decided. Failures count against the
+/// same limits as wrong passwords.
+void LoginScheduler::judge_proof(const Login& login, std::uint64_t now_ms) {
   if (is_blocked(login, now_ms)) {
     answer(login, LoginResult::limited);
   } else if (login.known && *login.proved) {
@@ -91,16 +105,27 @@ void LoginScheduler::judge_exchange(const Login& login, std::uint64_t now_ms) {
 }
 
 void LoginScheduler::take(Login login, std::uint64_t now_ms) {
+  if (login.lookup && login.lookup->is_refresh) {
+    // One line without a limit, so that a slow database still gets to each client in turn.
+    login.tenant = login.address = "";
+    login.deadline_ms = now_ms + options_.timeout_ms;
+    refreshes_.push(std::move(login), SIZE_MAX);
+    return;
+  }
+  if (!tries_password(login)) return enqueue(std::move(login), now_ms);
   login.fingerprint = fingerprint(login);
   const auto seen = limiter_.comes(login.name, login.address, login.fingerprint, now_ms);
-  const bool has_failed = seen != FailureLimiter::Seen::never;
+  login.has_failed = seen != FailureLimiter::Seen::never;
   login.is_variant = seen == FailureLimiter::Seen::variant;
-  if (login.proved) return judge_exchange(login, now_ms);
-  if (settle(login, now_ms)) return;
+  if (login.proved) return judge_proof(login, now_ms);
+  if (!settle(login, now_ms)) enqueue(std::move(login), now_ms);
+}
+
+void LoginScheduler::enqueue(Login login, std::uint64_t now_ms) {
+  const bool has_failed = login.has_failed;
   login.deadline_ms = now_ms + options_.timeout_ms;
-  const bool for_service = !login.question.empty();
-  LoginQueue& queue = for_service ? service_queue_ : queue_;
-  const std::size_t max = for_service ? kServiceQueueMax : options_.queue_max;
+  LoginQueue& queue = !login.question.empty() ? service_queue_ : login.lookup ? lookups_ : queue_;
+  const std::size_t max = &queue == &queue_ ? options_.queue_max : kServiceQueueMax;
   if (has_failed && queue.size() >= max) return answer(login, LoginResult::busy);
   const std::uint64_t id = login.id;
   for (const Login& gives_way : queue.push(std::move(login), max))
@@ -111,13 +136,11 @@ void LoginScheduler::take(Login login, std::uint64_t now_ms) {
 }
 
 void LoginScheduler::drop(std::uint64_t id) {
-  queue_.drop(id);
-  service_queue_.drop(id);
+  for (LoginQueue* queue : {&queue_, &service_queue_, &lookups_, &refreshes_}) queue->drop(id);
 }
 
 void LoginScheduler::postpone(std::uint64_t id) {
-  queue_.postpone(id);
-  service_queue_.postpone(id);
+  for (LoginQueue* queue : {&queue_, &service_queue_, &lookups_}) queue->postpone(id);
 }
 
 std::optional<Login> LoginScheduler::next(std::uint64_t now_ms) { return next_of(queue_, now_ms); }
@@ -141,6 +164,38 @@ bool LoginScheduler::told(const Login& login, ServiceResult result, std::uint64_
   if (hidden) answer(login, LoginResult::limited);
   limiter_.failed(login.name, login.address, now_ms, &login.fingerprint);
   return !hidden;
+}
+
+/// Refreshes get every fourth turn, so that a flood of logins cannot keep a deleted user connected.
+std::optional<Login> LoginScheduler::next_lookup(std::uint64_t now_ms) {
+  std::optional<Login> login = turns_ % 4 == 0 ? refreshes_.pop() : std::nullopt;
+  if (!login) login = next_of(lookups_, now_ms);
+  if (!login) login = refreshes_.pop();
+  delayed_refreshes_ += login && login->lookup->is_refresh && now_ms >= login->deadline_ms;
+  turns_ += login.has_value();
+  return login;
+}
+
+void LoginScheduler::looked_up(Login login, LookupResultRef found, std::uint64_t now_ms) {
+  login.found = found;
+  is_database_failing_ = !found->is_answered();
+  if (!found->is_answered()) return answer(login, LoginResult::unavailable);
+  if (!tries_password(login)) return answer(login, LoginResult::yes);
+  login.lookup = nullptr;
+  login.known = found->outcome == LookupResult::found;
+  if (found->hash) decoy_ = found->hash;
+  if (!found->hash && (login.known || !decoy_)) {
+    // The database has compared the password, or there is no hash yet for hiding unknown names.
+    login.proved = login.known;
+    return judge_proof(login, now_ms);
+  }
+  login.hash = *decoy_;
+  login.rules = found->hash_digest;
+  // All spellings of a name share its limit of failures.
+  const std::string name = found->claims.tenant ? *found->claims.tenant + "/" + found->claims.user
+                                                : spelled_out(found->claims.user);
+  if (login.known && std::exchange(login.name, name) != name) return take(std::move(login), now_ms);
+  if (!settle(login, now_ms)) enqueue(std::move(login), now_ms);
 }
 
 std::optional<Login> LoginScheduler::next_of(LoginQueue& queue, std::uint64_t now_ms) {
@@ -169,8 +224,13 @@ void LoginScheduler::compared(const Login& login, PasswordHash::Match match, std
   } else {
     // Answer first and count the failure afterwards. Otherwise the last permitted attempt would
     // already be reported as `limited`.
-    refuse(login, now_ms);
     wrong_.add(wrong(login), login.tenant, now_ms);
+    // The client need not wait for the database to know that this guess was wrong. But devices
+    // that have moved there must not block their address, so that counts only while it fails.
+    const bool is_passed_on = falls_back(login, now_ms);
+    if (is_passed_on && !is_database_failing_)
+      return limiter_.guessed(login.name, login.address, now_ms);
+    if (!is_passed_on) refuse(login, now_ms);
     limiter_.failed(login.name, login.address, now_ms, &login.fingerprint);
   }
 }

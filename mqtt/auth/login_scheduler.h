@@ -9,7 +9,8 @@
 // that retries an outdated password is refused cheaply, and the retry does not count as a guess.
 // Failure limits are checked before the cache, so a blocked client cannot test passwords.
 //
-// Logins that an HTTP service decides have the same limits, and a queue of their own.
+// Logins that an HTTP service decides have the same limits, and a queue of their own. So have those
+// that wait for the database; the hash of the row is then verified like any other.
 #pragma once
 
 #include <cstdint>
@@ -33,7 +34,7 @@ enum class LoginResult : std::uint8_t {
   limited,      // too many failures
   tenant_rate,  // the tenant has reached its connect rate
   busy,         // the queue is full, or the login waited too long
-  unavailable,  // the password could not be verified
+  unavailable,  // the password could not be verified, or the database has failed
 };
 
 class LoginScheduler {
@@ -53,6 +54,7 @@ class LoginScheduler {
   static constexpr std::size_t kRemembered = 64 * 1024;  // cache size for successful logins
   static constexpr std::size_t kRememberedWrong = 16 * 1024;
 
+  /// The limit of each queue of logins for the HTTP service or the database.
   static constexpr std::size_t kServiceQueueMax = 10'000;
 
   /// `secret` is the HMAC key of the login caches, and must be 32 random bytes.
@@ -78,13 +80,21 @@ class LoginScheduler {
   /// the client; otherwise the scheduler's own answer appears in answers().
   bool told(const Login& login, ServiceResult result, std::uint64_t now_ms);
 
+  /// Returns the next login for the database. Call it when a connection to it is idle, and report
+  /// the result to looked_up().
+  std::optional<Login> next_lookup(std::uint64_t now_ms);
+  void looked_up(Login login, LookupResultRef found, std::uint64_t now_ms);
+  /// The number of refreshes that have waited longer than Options::timeout_ms.
+  std::uint64_t delayed_refreshes() const { return delayed_refreshes_; }
+
   struct Answer {
     std::uint64_t id = 0;
     LoginResult result = LoginResult::no;
+    LookupResultRef found{};  ///< set if the database was asked
   };
   /// The decisions since the last call.
   std::vector<Answer> answers() { return std::exchange(answers_, {}); }
-  std::size_t waiting() const { return queue_.size() + service_queue_.size(); }
+  std::size_t waiting() const { return queue_.size() + service_queue_.size() + lookups_.size(); }
   std::uint64_t remembered() const { return remembered_; }
 
  private:
@@ -92,9 +102,13 @@ class LoginScheduler {
   FailureLimiter::Fingerprint fingerprint(const Login& login) const;
   bool is_blocked(const Login& login, std::uint64_t now_ms) const;
   bool settle(const Login& login, std::uint64_t now_ms);
-  void judge_exchange(const Login& login, std::uint64_t now_ms);
+  void judge_proof(const Login& login, std::uint64_t now_ms);
+  bool falls_back(Login login, std::uint64_t now_ms);
   void refuse(const Login& login, std::uint64_t now_ms);
-  void answer(const Login& login, LoginResult result) { answers_.push_back({login.id, result}); }
+  void enqueue(Login login, std::uint64_t now_ms);
+  void answer(const Login& login, LoginResult result) {
+    answers_.push_back({login.id, result, login.found});
+  }
   LoginMemory::Digest right(const Login& login) const;
   LoginMemory::Digest wrong(const Login& login) const;
 
@@ -105,6 +119,12 @@ class LoginScheduler {
   LoginMemory wrong_;
   LoginQueue queue_;
   LoginQueue service_queue_;
+  LoginQueue lookups_;
+  LoginQueue refreshes_;     // at most one for each connection
+  std::uint64_t turns_ = 0;  // of those two
+  std::uint64_t delayed_refreshes_ = 0;
+  bool is_database_failing_ = false;   // by the last lookup
+  std::optional<PasswordHash> decoy_;  // the last hash from the database
   std::vector<Answer> answers_;
   std::uint64_t remembered_ = 0;
 };

@@ -15,7 +15,7 @@ auth_lib = static_library('skald_auth',
         'scram_keyring.cc', 'service.cc', 'service_rights.cc', 'token.cc', 'bans.cc', 'role.cc',
         'stored_user.cc', 'account_editor.cc',
         'foreign_hash.cc', 'password_functions.cc', 'stored_hash.cc',
-        'database_watch.cc', 'lookup.cc', 'row_rules.cc'),
+        'database_watch.cc', 'lookup.cc', 'lookup_verdict.cc', 'row_rules.cc'),
   include_directories: root, implicit_include_directories: false,
   dependencies: [config, codec, topic, absl_hash, absl_map, argon2, crypto, gsasl, jansson,
     rhonabwy, records, xcrypt, budget])

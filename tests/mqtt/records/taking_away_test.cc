@@ -9,6 +9,7 @@
 #include "mqtt/auth/authorizer.h"
 #include "mqtt/auth/explain.h"
 #include "mqtt/auth/login_dialect.h"
+#include "mqtt/auth/lookup_verdict.h"
 #include "mqtt/auth/mosquitto_files.h"
 #include "mqtt/records/state.h"
 
@@ -37,8 +38,16 @@ class World {
     source_.login_service = random_.one_in(3);
     if (random_.one_in(2))
       source_.tokens = std::make_shared<const TokenRules>(KeySet(), TokenRules::Options{});
-    source_.default_roles = {
-        {maybe(kRoles)}, maybe(kRoles), maybe(kRoles), maybe(kRoles), maybe(kRoles)};
+    source_.default_roles = {{maybe(kRoles)}, maybe(kRoles), maybe(kRoles),
+                             maybe(kRoles),   maybe(kRoles), maybe(kRoles)};
+    if (random_.one_in(2)) {
+      const std::string query = "SELECT ${username}";
+      config::AuthOptions auth;
+      auth.sql_url = "sqlite://users";
+      auth.sql_login = maybe({query}, 1);
+      auth.sql_rights = auth.sql_login.empty() ? query : maybe({query}, 2);
+      source_.database = std::make_shared<const config::Database>(*config::database_of(auth));
+    }
     if (random_.one_in(3)) {
       source_.access_list = *parse_acl_file("acl", "pattern " + pick(kFilters) + "\nuser " +
                                                        pick(kLogins) + "\ntopic deny u\ntopic t/#");
@@ -123,11 +132,21 @@ class World {
         claims.credential = voucher;
         all[login + " by " + std::to_string(voucher)] = now->identify(claims);
       }
+      if (examine(*now, connect, {}, true).may_look_up) {
+        LookupResult row{.claims = claims};
+        row.claims.credential = kByDatabase;
+        if (now->database()->rights.is_set()) row.claims.rules = given;
+        all[login + " by a row"] =
+            verdict_on_lookup(*now, nullptr, {.database = {}, .logs_in = true}, row).identity;
+      }
       claims.rules = given;
       all[login + " with rules"] = now->identify(claims);
     }
     if (now->admits_anonymous(true)) all["anonymous"] = now->anonymous();
     std::erase_if(all, [](const auto& one) { return !one.second; });
+    for (auto& [name, identity] : all) {
+      if (now->lacks_rows(*identity)) identity = with_lookup(*identity, {}, given);
+    }
     for (const auto& [name, identity] : std::map(all))
       all[name + " at the listener"] =
           with_listener_role(identity, source_.default_roles.listeners[0]);
@@ -221,7 +240,7 @@ BOOST_AUTO_TEST_CASE(no_deletion_turns_a_refusal_into_a_permission) {
   const Texts kinds = {"user",      "tenant",         "role",
                        "last role", "user of a file", "listener with keys"};
   const Texts new_ways = {"fingerprint " + kCertificates[0], kAccessTokens[0], "ann by a cut name",
-                          "shop/ann by a key"};
+                          "shop/ann by a key", "ann by a row"};
   std::map<std::string, int> deletions;
   for (std::uint64_t seed = 1; seed <= 300; ++seed) {
     World world(seed);
