@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "config/base/text.h"
 #include "config/base/utf8.h"
 #include "config/filters.h"
 
@@ -34,6 +35,9 @@ std::string with_sample_names(std::string_view text) {
 /// Returns what is wrong with the characters of a topic or filter, or null.
 const char* fault_of_characters(std::string_view sample) {
   if (sample.find("${") != std::string_view::npos) return kOnlyTwoNames;
+  for (const std::string_view level : pieces_of(sample, '/')) {
+    if (level == "%u" || level == "%c") return kOnlyTwoNames;
+  }
   while (!sample.empty()) {
     const Character one = character_at(sample);
     if (one.size == 0 || one.code < ' ') return "must be UTF-8 without control characters";

@@ -45,6 +45,10 @@ void StateMachine::run(Work& work, const Attach& attach) {
     // A session with expiry 0 ends with its current connection, so it cannot be resumed.
     const bool has_ended = session->online() && session->expiry_s == 0;
     resumes = same_user && session->inbox != nullptr && !attach.clean_start && !has_ended;
+    if (resumes && session->inbox->mount != 0 && session->inbox->mount != attach.mount) {
+      if (!may_take) return refuse_foreign(work, *session);
+      resumes = false;
+    }
     replaces = session->inbox != nullptr;
   }
   const bool takes_place = found.session != nullptr && table_.owner_of(*found.session);
@@ -71,6 +75,7 @@ void StateMachine::run(Work& work, const Attach& attach) {
     ++usage->sessions;
     if (attach.expiry_s > 0) {
       found.session->inbox = std::make_unique<Inbox>(usage);
+      found.session->inbox->mount = attach.mount;
       ++usage->persistent;
     }
   }

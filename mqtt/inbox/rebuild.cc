@@ -114,6 +114,7 @@ bool StateMachine::rebuild_session(const ParsedKey& key, std::string_view value)
     session.inbox = std::make_unique<Inbox>(usage);
     session.inbox->quota = &*quotas_.insert(*record->quota).first;
     session.inbox->routed_after = record->routed_after;
+    session.inbox->mount = record->mount;
     rebuilt_ = &session;
     ++usage->persistent;
   }

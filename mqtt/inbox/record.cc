@@ -58,6 +58,7 @@ std::string session_value(const Session& session, const std::optional<Owner>& ow
   if (session.inbox != nullptr) {
     record.quota = *session.inbox->quota;
     record.routed_after = session.inbox->routed_after;
+    record.mount = session.inbox->mount;
     record.end_due_us = session.inbox->end_due_us;
   }
   if (session.origin) record.origin = *session.origin;

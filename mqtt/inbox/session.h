@@ -147,6 +147,7 @@ class Inbox {
   Seq sent_up_to = 0;
   std::uint64_t end_due_us = 0;  // expiry time of an offline session; 0: never
   Incarnation routed_after = 0;  // see SessionState
+  std::uint64_t mount = 0;       // the Attach::mount with which it began
 
  private:
   static const Traffic kNoTraffic;
@@ -195,6 +196,7 @@ struct SessionRecord : SessionBase {
   std::uint64_t end_due_us = 0;
   std::optional<std::string_view> origin{};
   Incarnation routed_after = 0;
+  std::uint64_t mount = 0;
 
   void fields(auto& f) {
     bool has_will = static_cast<bool>(will), has_reason = reason != EndReason::unknown;
@@ -213,6 +215,7 @@ struct SessionRecord : SessionBase {
     if (f.since(2)) f(fenced_bit);
     if (f.reads()) has_fenced = fenced_bit;
     if (quota && f.since(3)) f(routed_after);
+    if (quota && f.since(4)) f(mount);
   }
 };
 

@@ -118,10 +118,14 @@ struct Attach {
   /// disables the check.
   Incarnation not_after = 0;
   std::optional<Presence> presence{};
+  /// A digest of the client's mount point; 0 if it has none. A session that began with one resumes
+  /// only with the same. Otherwise it counts as another user's, except for a clean start.
+  std::uint64_t mount = 0;
 
   void fields(auto& f) {
     f(name, owner, user, take_from_others, clean_start, expiry_s, will, quota, may_begin, take_from,
       may_connect, yields, not_after, presence);
+    if (f.since(4)) f(mount);
   }
 };
 
@@ -495,7 +499,7 @@ enum class Result : std::uint8_t {
   // Insert, HandOver: there is no such persistent session, or the route belongs to an earlier one.
   no_inbox,
   fenced,       // another connection has taken the session over, or the session has ended
-  foreign,      // Attach: the session belongs to another user
+  foreign,      // Attach: the session belongs to another user, or mount point
   absent,       // Unsubscribe, HandOver: there is no such subscription
   wrong_range,  // the session lies outside this range's boundary, so another range must be asked
   // The operation is malformed, needs a persistent session, or finds the command's unique numbers

@@ -14,6 +14,7 @@
 #include "mqtt/broker/loop/guards.h"
 #include "mqtt/broker/monitoring/end_reason.h"
 #include "mqtt/broker/sessions/presence_messages.h"
+#include "mqtt/inbox/keys.h"
 #include "mqtt/inbox/takeover_loop.h"
 #include "mqtt/presence_guards.h"
 #include "mqtt/queue/names.h"
@@ -66,8 +67,9 @@ inbox::Quota quota_of(const session::Limits& limits) {
   return {limits.max_queued_messages, limits.max_queued_bytes, limits.max_subscriptions};
 }
 
-/// True if the session was stored without the client's mount point, as its subscriptions show
-/// (design.md section 5). A queue's member is stored under the queue's id, which tells nothing.
+/// True if a session that has no inbox::Attach::mount has subscriptions outside the client's mount
+/// point (design.md section 5). A queue's member is stored under the queue's id, which tells
+/// nothing.
 bool leads_out(LoopState& loop, const Connection& client, const inbox::SessionState& state) {
   if (client.session().mount_point().empty()) return false;
   return std::ranges::any_of(state.subscriptions, [&](const auto& one) {
@@ -160,6 +162,8 @@ void Attachments::submit(Connection& connection, std::optional<RangeId> admitted
     attach.not_after = attaching.not_after;
   attach.yields = attaching.arrival.yields() && SKALD_GUARD(Guard::kTakeoverWaits);
   attach.clean_start = session.clean_start();
+  if (!session.mount_point().empty())
+    attach.mount = inbox::name_hash({}, session.mount_point()) | 1;
   attach.expiry_s = session.requested_expiry_s(session.limits());
   attach.will = session.will(tenant);
   if (has_presence(connection))
@@ -315,7 +319,10 @@ void Attachments::refuse(const AttachWait& wait, Connection& connection,
   attaching_.erase(wait.session);
   connection.refuse(foreign ? ReasonCode::not_authorized : ReasonCode::server_unavailable,
                     foreign ? End::not_authorized : End::server_busy,
-                    foreign ? "the client identifier is in use by another user" : "");
+                    !foreign ? ""
+                    : result.user == connection.identity()->user
+                        ? "its session has another mount point"
+                        : "the client identifier is in use by another user");
 }
 
 void Attachments::go_on(std::uint64_t session, inbox::Arrival::Next next) {

@@ -126,6 +126,35 @@ def test_the_service_decides_about_topics():
 
 
 @OWN
+def test_the_service_sees_the_mount_point_and_decides_about_automatic_subscriptions():
+    answered = []
+
+    def rights(question):
+        if question["action"] == "subscribe":
+            elapse(0.1)
+        answered.append(question["topic"])
+        return {"result": "deny" if question["topic"] == "p/secret" else "allow"}
+
+    class Mounted(Guarded):
+        listener = 'mount_point = "p/"\nauto_subscribe = ["cmd/${clientid}", "secret"]\n'
+
+    with Service(allow, rights) as service, Mounted(service.config()) as broker:
+        bob = broker.socket(5)
+        bob.send(connect("d", 5, user_name="bob", password="x", will=("will", b"", 0, False, b""))
+                 + publish("cmd/d", b"first"))
+        equal((bob.next().reason, "p/cmd/d" in answered), (0, True), "CONNACK, after the answer")
+        equal(bob.next().topic, "cmd/d", "its own message")
+        bob.early = []
+        sends(bob, "$delayed/60/later", 0)
+        sends(bob, "secret", NOT_AUTHORIZED)
+        subscribes(bob, "$share/g/jobs", 0)
+        equal({(one["action"], one["topic"]) for one in service.asked("/rights")},
+              {("publish", "p/will"), ("subscribe", "p/cmd/d"), ("subscribe", "p/secret"),
+               ("publish", "p/cmd/d"), ("publish", "p/later"), ("publish", "p/secret"),
+               ("subscribe", "p/jobs")}, "the questions")
+
+
+@OWN
 def test_order_while_the_service_thinks():
     """What a client sends takes effect in its order, and its pings are answered meanwhile."""
     with Service(lambda question: {"result": "allow"}, topics) as service, \

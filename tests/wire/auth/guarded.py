@@ -33,12 +33,13 @@ class Guarded(Configured):
     """A node with a configuration of its own that can be changed while it runs."""
 
     has_data = False
+    listener = ""  # further keys of it
 
     def __init__(self, config, loops=2, **files):
         super().__init__(config, loops, data=self.has_data, files=files)
 
     def write(self, config, **files):
-        head = "[[listener]]\nport = 0\n"
+        head = "[[listener]]\nport = 0\n" + self.listener
         keys = {"passwords": "password_file", "acl": "acl_file"}
         limits = "" if "max_failures" in config else "max_failures_address = 0\n"
         section = "" if "[auth]" in config else "[auth]\n" + limits
