@@ -5,6 +5,7 @@
 
 #include <atomic>
 #include <string>
+#include <thread>
 #include <utility>
 
 #include "actors/broker/spawn.h"
@@ -13,6 +14,7 @@
 #include "actors/messages/logins.h"
 #include "actors/messages/rules.h"
 #include "actors/process/log.h"
+#include "actors/sql/sql_connection.h"
 #include "config/base/assert.h"
 #include "mqtt/auth/creations.h"
 #include "mqtt/auth/service.h"
@@ -27,14 +29,16 @@ using Authenticator = AuthenticatorActor;
 
 constexpr std::size_t kSecretBytes = 32;
 
-void count(AuthCounters& counters, LoginResult result) {
+void count(AuthCounters& counters, const auth::LoginScheduler::Answer& answer) {
+  const LoginResult result = answer.result;
   const auto one_more = [](std::atomic<std::uint64_t>& counter) {
     counter.fetch_add(1, std::memory_order_relaxed);
   };
   if (result == LoginResult::no) one_more(counters.failures);
   if (result == LoginResult::limited) one_more(counters.limited);
   if (result == LoginResult::busy) one_more(counters.refused_busy);
-  if (result == LoginResult::unavailable) log_error("cannot verify a password: out of memory?");
+  if (result == LoginResult::unavailable && !answer.found)
+    log_error("cannot verify a password: out of memory?");
 }
 
 /// Records that an HTTP service gave no usable answer. Logs at most once per kLineMs in the whole
@@ -93,7 +97,27 @@ void ask_about_rights(Authenticator* self, NodeState& node, const ServiceQuestio
         question.body, std::move(done), question.tenant, question.source});
 }
 
-/// Hands waiting logins to the hashers and the HTTP service, and sends verdicts to the loops.
+/// The actor of one connection to the database. It answers Credentials with LookupDone.
+caf::behavior database_reader(caf::event_based_actor* self, AuthCounters* counters) {
+  Handlers handlers{[counters,
+                     connection = std::make_shared<sql::Connection>()](const Credentials& wanted) {
+    auto found = std::make_shared<const auth::LookupResult>(connection->read(*wanted.login.lookup));
+    ++counters->lookups;
+    counters->lookup_failures += found->outcome == auth::LookupResult::failed;
+    // Do not dial a server that is down for each waiting login. They stay in their queue meanwhile.
+    constexpr std::chrono::milliseconds kRedial{250};
+    if (connection->is_refused()) std::this_thread::sleep_for(kRedial);
+    return LookupDone{wanted.login, std::move(found)};
+  }};
+  return behavior_of(*self, std::move(handlers));
+}
+
+void ask_database(Authenticator* self, auth::Login login) {
+  self->send(self->state.idle_readers.back(), Credentials{std::move(login)});
+  self->state.idle_readers.pop_back();
+}
+
+/// Hands waiting logins to the hashers, the HTTP service and the database. Sends verdicts to loops.
 void go_on(Authenticator* self, NodeState& node) {
   AuthenticatorState& state = self->state;
   while (!state.idle.empty()) {
@@ -105,10 +129,15 @@ void go_on(Authenticator* self, NodeState& node) {
   while (std::optional<auth::Login> login = state.scheduler->next_question(node.clock.now_ms())) {
     ask_about_login(self, node, std::move(*login));
   }
+  while (!state.idle_readers.empty()) {
+    std::optional<auth::Login> login = state.scheduler->next_lookup(node.clock.now_ms());
+    if (!login) break;
+    ask_database(self, std::move(*login));
+  }
   for (const auth::LoginScheduler::Answer& answer : state.scheduler->answers()) {
-    count(node.auth_counters, answer.result);
+    count(node.auth_counters, answer);
     self->send(node.loop_actors[broker::asking_loop(answer.id)],
-               CredentialVerdict{broker::token_of(answer.id), answer.result});
+               CredentialVerdict{broker::token_of(answer.id), answer.result, answer.found});
   }
   node.auth_counters.waiting.store(state.scheduler->waiting(), std::memory_order_relaxed);
   node.auth_counters.remembered.store(state.scheduler->remembered(), std::memory_order_relaxed);
@@ -122,6 +151,39 @@ void take_answer(Authenticator* self, NodeState& node, const LoginResponse& told
                LoginVerdict{broker::token_of(id), told.answer});
   }
   go_on(self, node);
+}
+
+void take_rows(Authenticator* self, NodeState& node, LookupDone& done) {
+  AuthenticatorState& state = self->state;
+  state.idle_readers.push_back(caf::actor_cast<caf::actor>(self->current_sender()));
+  for (const Notice& line : state.database_watch.take(*done.found, Clock::monotonic_us() / 1000))
+    log_notice(line);
+  // A probe has no id.
+  if (done.login.id != 0)
+    state.scheduler->looked_up(std::move(done.login), done.found, node.clock.now_ms());
+  go_on(self, node);
+}
+
+void watch_database(Authenticator* self, NodeState& node) {
+  AuthenticatorState& state = self->state;
+  auth::DatabaseWatch& watch = state.database_watch;
+  const std::uint64_t now_ms = Clock::monotonic_us() / 1000;
+  node.auth_counters.delayed_refreshes = state.scheduler->delayed_refreshes();
+  watch.count_delayed_refreshes(state.scheduler->delayed_refreshes(), now_ms);
+  if (auto probe = state.idle_readers.empty() ? std::nullopt : watch.probe(state.database, now_ms))
+    ask_database(self, {.lookup = std::make_shared<const auth::Lookup>(std::move(*probe))});
+  node.auth_counters.database_trouble.publish(std::make_shared<const std::string>(watch.trouble()));
+  send_after(std::chrono::seconds(1), caf::actor_cast<caf::actor>(self), WatchDatabase{});
+}
+
+void set_database(Authenticator* self, NodeState& node, const auth::Directory& users) {
+  self->state.database = users.database();
+  if (!users.database() || std::exchange(self->state.has_readers, true)) return;
+  for (std::uint32_t i = 0; i < node.options.auth.sql_connections; ++i) {
+    self->state.idle_readers.push_back(
+        self->spawn<caf::detached + caf::linked>(database_reader, &node.auth_counters));
+  }
+  watch_database(self, node);
 }
 
 void take_token(Authenticator* self, NodeState& node, const TokenCheck& wanted) {
@@ -171,6 +233,7 @@ caf::behavior authenticator(Authenticator* self, NodeState* node) {
                                  node->clock.now_ms());
       });
   set_options(self, *node, node->options);
+  set_database(self, *node, *node->users);
   self->state.token_checker = self->spawn<caf::detached + caf::linked>(token_checker, node);
   const std::size_t hashers = node->hash_threads;
   for (std::size_t i = 0; i < hashers; ++i) {
@@ -185,6 +248,8 @@ caf::behavior authenticator(Authenticator* self, NodeState* node) {
       [self, node](const TokenCheck& wanted) { take_token(self, *node, wanted); },
       [self, node](const ServiceQuestion& question) { ask_about_rights(self, *node, question); },
       [self, node](const LoginResponse& told) { take_answer(self, *node, told); },
+      [self, node](LookupDone& done) { take_rows(self, *node, done); },
+      [self, node](WatchDatabase) { watch_database(self, *node); },
       [self, node](const ClientLeft& left) {
         if (left.ended) {
           self->state.scheduler->drop(left.id);
@@ -202,7 +267,9 @@ caf::behavior authenticator(Authenticator* self, NodeState* node) {
       [self, node](const NewRules& rules) {
         self->state.scheduler->set_options(broker::login_options(*rules.options));
         set_options(self, *node, *rules.options);
+        set_database(self, *node, *rules.users);
         self->send(self->state.token_checker, rules);
+        go_on(self, *node);
       }};
   return behavior_of(*self, std::move(handlers));
 }

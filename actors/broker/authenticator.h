@@ -1,10 +1,11 @@
-// Verifies passwords as scheduled by mqtt/auth/login_scheduler.h. Also dispatches token checks and
-// requests to HTTP services.
+// Verifies passwords as scheduled by mqtt/auth/login_scheduler.h. Also dispatches token checks,
+// requests to HTTP services, and lookups in the database.
 //
 // The authenticator runs on CAF's worker threads and does no slow work itself. Each hasher has its
 // own thread, because verifying a password takes tens of milliseconds and would delay other actors
-// on a worker. The token checker (token_checker.h) has its own thread, too. Loops never block on a
-// check. They get the result in a CredentialVerdict, LoginVerdict or RightsResponse message.
+// on a worker. The token checker (token_checker.h) has its own thread, too, and so has each
+// connection to the database. Loops never block on a check. They get the result in a
+// CredentialVerdict, LoginVerdict or RightsResponse message.
 #pragma once
 
 #include <caf/actor.hpp>
@@ -17,12 +18,13 @@
 #include "actors/loop/actor_stats.h"
 #include "actors/state/auth_counters.h"
 #include "actors/state/node_state.h"
+#include "mqtt/auth/database_watch.h"
 #include "mqtt/auth/login_scheduler.h"
 
 namespace skald::actors {
 
 /// The state of the authenticator actor, which handles the messages Credentials, TokenCheck,
-/// ServiceQuestion, ClientLeft, HashDone, LoginResponse and NewRules.
+/// ServiceQuestion, ClientLeft, HashDone, LoginResponse, LookupDone, WatchDatabase and NewRules.
 struct AuthenticatorState {
   static inline const char* name = "authenticator";
 
@@ -30,6 +32,10 @@ struct AuthenticatorState {
 
   std::unique_ptr<auth::LoginScheduler> scheduler;
   std::vector<caf::actor> idle;
+  config::DatabaseRef database;
+  std::vector<caf::actor> idle_readers;
+  bool has_readers = false;
+  auth::DatabaseWatch database_watch;
   caf::actor token_checker;
   config::AuthOptions options;
   std::string secret;

@@ -111,7 +111,8 @@ void ClientStream::shake_hands() {
     const std::string reason = transport_->failure();
     if (websocket_ != nullptr)
       return fail(reason.empty() ? "ends the WebSocket handshake" : reason);
-    return fail(reason.empty() ? "ends the TLS handshake" : "TLS: " + reason);
+    return fail((reason.empty() ? "ends the TLS handshake" : "TLS: " + reason) +
+                (options_.psk.empty() ? "" : "; check psk_identity and psk"));
   }
   if (transport_->has_output()) transport_->write(nullptr, 0);
   go_on_connecting();

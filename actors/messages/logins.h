@@ -26,6 +26,14 @@ struct HashDone {
   auth::PasswordHash::Match match = auth::PasswordHash::Match::failed;
 };
 
+/// Database reader -> authenticator: the result of the lookup in a Credentials message.
+struct LookupDone {
+  auth::Login login;
+  auth::LookupResultRef found;
+};
+/// Authenticator -> itself, each second while a database is configured.
+struct WatchDatabase {};
+
 /// HTTP client -> authenticator: the service's answer about a login.
 struct LoginResponse {
   auth::Login login;

@@ -38,6 +38,7 @@ void add_readings(const NodeState& node, problem::Readings& now) {
   const auto keys = node.issuer_keys.newest();
   now.keys.push_back(
       {"auth.token_jwks_url", node.auth_counters.keys_failing_ms, keys && !keys->empty()});
+  if (const auto why = node.auth_counters.database_trouble.newest()) now.database_trouble = *why;
   if (const auto runners = node.runners.newest(); now.has_lease) {
     for (const auto& [id, why] : setup::lacking_in(*node.tenant_rules.newest()->options)) {
       if (!runners || !runners->first_able(id)) now.unrunnable[id.title()] = why;

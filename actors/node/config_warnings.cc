@@ -50,8 +50,9 @@ void log_who_is_let_in(const auth::Directory& users, const config::Options& opti
     log_info("{}anonymous clients may connect from this machine only: there are no users",
              elsewhere);
   } else {
-    log_info("{}anonymous clients are refused, from this machine, too: there are {} users",
-             elsewhere, users.size());
+    log_info("{}anonymous clients are refused, from this machine, too: there are {} users{}",
+             elsewhere, users.size(),
+             users.has_database_logins() ? " beside those of the database" : "");
   }
 }
 

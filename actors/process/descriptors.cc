@@ -42,6 +42,8 @@ std::uint64_t DescriptorBudget::clients(std::size_t loops, const config::Options
   if (started.cluster.port != 0) reserve += 2 * guests + kPerLoop * loops;
   const config::AuthOptions& auth = in_force.auth;
   if (!auth.http_url.empty()) reserve += kPerClient + auth.http_requests;
+  // SQLite needs up to three files for each connection.
+  if (!auth.sql_url.empty()) reserve += kPerClient + 3 * started.auth.sql_connections;
   if (!auth.http_rights_url.empty()) reserve += kPerClient + 2 * auth.http_requests;
   reserve += kPerClient * (in_force.bridges.size() + !auth.token_jwks_url.empty() +
                            !in_force.admin.login_jwks_url.empty());

@@ -60,6 +60,7 @@ enum class Kind : std::uint8_t {
   role_mistake,
   backup_failed,
   // clients
+  database_fails,
   clients_locked_out,
   logins_refused,
   handshakes_fail,

@@ -121,6 +121,7 @@ void add_files(const std::string& name, const Readings& now, Symptoms& to) {
     to.add(Kind::data_missing, {}, name,
            now.disk.path + " lacks the data of " + now.backup_of_other_data);
   }
+  if (!now.database_trouble.empty()) to.add(Kind::database_fails, {}, name, now.database_trouble);
   if (!now.backup_error.empty()) {
     to.add(Kind::backup_failed, {}, name, now.backup_error);
   } else if (now.backup_due_ms != 0 && now.now.wall_ms > now.backup_due_ms + kOverdueMs) {

@@ -81,6 +81,7 @@ struct Readings {
   std::vector<node::Expiry> expiries{};  ///< sorted by file, and then by time
   std::shared_ptr<const Tokens> tokens{};
   std::vector<Keys> keys{};
+  std::string database_trouble{};  ///< auth::DatabaseWatch::trouble()
   std::string backup_error{};
   std::string backup_of_other_data{};  ///< see admin::BackupInfo::other_data
   std::uint64_t backup_due_ms = 0;     ///< wall time; 0 without a schedule

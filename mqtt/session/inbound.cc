@@ -98,8 +98,8 @@ void Session::lose_reserved(std::string_view topic) {
 }
 
 /// Fills in the contents of Event::publish.
-inline void Session::hand_out(const codec::PublishView& publish, std::uint64_t sequence,
-                              mqtt::TimeMs now_ms) {
+[[gnu::always_inline]] inline void Session::hand_out(const codec::PublishView& publish,
+                                                     std::uint64_t sequence, mqtt::TimeMs now_ms) {
   mqtt::PublicationView& publication = workspace_->publication;
   publication.info.publisher = publisher_;
   publication.info.sequence = sequence;
@@ -108,6 +108,7 @@ inline void Session::hand_out(const codec::PublishView& publish, std::uint64_t s
       publish.message_expiry_s ? now_ms + std::uint64_t{*publish.message_expiry_s} * 1000 : 0;
   publication.info.qos = publish.qos;
   publication.info.retain = publish.retain;
+  publication.info.retains_later = false;
   publication.tenant = tenant_;
   publication.topic = publish.topic;
   publication.properties = publish.forward_properties;

@@ -199,6 +199,14 @@ inline void Session::count_delivery(const mqtt::PublicationView& publication,
     trace_delivery(publication, delivery, qos, packet_id);
 }
 
+[[gnu::noinline]] auth::Decision Session::judge_delivery(std::string_view topic) {
+  if (is_outside(topic)) return auth::Decision::denied;
+  if (!restricted_) return auth::Decision::allowed;
+  const auth::Decision decision = workspace_->receive_rights->decide_delivery(*this, topic);
+  awaits_rights_ |= decision == auth::Decision::unknown;
+  return decision;
+}
+
 /// Counts and traces a message that the client will not get.
 void Session::lose(const Loss& why, const trace::Message& message) {
   if ((&why == &kNotAuthorized || &why == &kWithheld) && is_outside(message.topic))

@@ -593,13 +593,9 @@ class Session {
   Step on_control(const codec::Frame& frame, mqtt::TimeMs now_ms);
   Step on_connect(codec::Connect connect);
   auth::Decision right_to(std::string_view topic) {
-    if (is_outside(topic)) [[unlikely]]
-      return auth::Decision::denied;
-    if (!restricted_) return auth::Decision::allowed;
-    const auth::Decision decision = workspace_->receive_rights->decide_delivery(*this, topic);
-    awaits_rights_ |= decision == auth::Decision::unknown;
-    return decision;
+    return restricted_ || is_mounted_ ? judge_delivery(topic) : auth::Decision::allowed;
   }
+  auth::Decision judge_delivery(std::string_view topic);
   void lose_reserved(std::string_view topic);
   codec::ReasonCode judge_connect();
   codec::ReasonCode judge_will(const codec::Will& will) const;

@@ -198,8 +198,8 @@ class StateMover {
     const auth::Account* account = users_.by_login(session.user);
     auth::IdentityRef identity = account != nullptr ? account->identity : nullptr;
     if (!identity) identity = stored_user(session.user);
-    for (const auth::Voucher voucher :
-         {auth::kByCertificate, auth::kByKey, auth::kByToken, auth::kByService}) {
+    for (const auth::Voucher voucher : {auth::kByCertificate, auth::kByKey, auth::kByToken,
+                                        auth::kByService, auth::kByDatabase}) {
       if (!identity) identity = users_.identify({.credential = voucher, .user = session.user});
     }
     // Treat the user as anonymous if no account, certificate, token or HTTP service identifies it.

@@ -17,10 +17,13 @@ constexpr const char* kUser = "skald";
 
 std::set<std::string> files_of(const config::Options& options) {
   std::set<std::string> files = {
-      options.auth.password_file,       options.auth.acl_file,          options.auth.token_file,
-      options.admin.login_key_file,     options.auth.http_ca_file,      options.cluster.key_file,
-      options.cluster.certificate_file, options.cluster.authority_file, options.admin.key_file,
-      options.admin.certificate_file,   options.cluster.revoked_file,
+      options.auth.password_file,       options.auth.acl_file,
+      options.auth.token_file,          options.admin.login_key_file,
+      options.auth.http_ca_file,        options.cluster.key_file,
+      options.cluster.certificate_file, options.cluster.authority_file,
+      options.admin.key_file,           options.admin.certificate_file,
+      options.cluster.revoked_file,     options.auth.sql_password_file,
+      options.auth.sql_ca_file,
   };
   for (const config::Listener& listener : options.listeners) {
     files.insert({listener.certificate_file, listener.key_file, listener.client_ca_file,

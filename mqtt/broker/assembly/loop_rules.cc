@@ -112,12 +112,14 @@ void LoopRules::review_clients() {
     if (connections.at(i).identity()) connections.at(i).session().set_restricted(true);
   }
   unreviewed_ = std::min(unreviewed_, connections.size());
-  for (std::size_t left = std::min(unreviewed_, kClientsAtOnce); left > 0; --left) {
-    Connection& connection = connections.at(--unreviewed_);
-    if (!connection.identity() || connection.closed || connection.close_if_barred()) continue;
-    connection.session().set_restricted(loop_.rights.restricts(connection));
-    parts_.sources.review(connection);
-  }
+  for (std::size_t left = std::min(unreviewed_, kClientsAtOnce); left > 0; --left)
+    review(connections.at(--unreviewed_));
+}
+
+void LoopRules::review(Connection& connection) {
+  if (!connection.identity() || connection.closed || connection.close_if_barred()) return;
+  connection.session().set_restricted(loop_.rights.restricts(connection));
+  parts_.sources.review(connection);
 }
 
 auth::Explanation LoopRules::explain(const auth::IdentityRef& identity, auth::Action action,

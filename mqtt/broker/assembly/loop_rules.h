@@ -27,6 +27,8 @@ class LoopRules {
   void review_some() {
     if (is_reviewing()) review_clients();
   }
+  /// Closes the client if it has lost its access, and otherwise updates its rights.
+  void review(Connection& connection);
   /// While this is true, the next round should follow at once.
   bool is_reviewing() const { return has_news_ || review_due_ || unreviewed_ > 0; }
   /// See Broker::explain().

@@ -23,6 +23,7 @@ class SessionHost final : public ConnectionHost {
   }
   bool takes_connect() const override { return !parts_.attachments.admission().is_full(); }
   codec::ReasonCode enter_tenant(Connection& connection) override;
+  void review(Connection& connection) override { rules_.review(connection); }
   void attach_session(Connection& connection) override { parts_.attachments.attach(connection); }
   void accept_session(Connection& connection, const inbox::SessionState* state) override;
   void publish(Connection& from, mqtt::PublicationView& publication) override;

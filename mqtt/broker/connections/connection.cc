@@ -141,9 +141,9 @@ void Connection::ended() {
   session_.input_ended();
   bool waits = phase_ == Phase::open && must_wait();
   // Do not finish the login of a client that has gone after sending nothing but CONNECT.
-  const bool will_waits = awaits_rights_ && session_.state() == Session::State::connecting;
-  if ((question_ != 0 || kept_out_ || will_waits || awaits_admission) && input_.empty())
-    waits = false;
+  const bool is_asked_about =
+      (question_ != 0 || awaits_rights_) && session_.state() == Session::State::connecting;
+  if ((is_asked_about || kept_out_ || awaits_admission) && input_.empty()) waits = false;
   if (!waits) {
     // Process the buffered input before closing. It may have been unblocked earlier in this round.
     if (!input_.empty() && SKALD_GUARD(Guard::kInputBeforeEnd)) released();
@@ -538,7 +538,7 @@ void Connection::watch_over(std::uint64_t heard_ms) {
     return;
   }
   heard_ms = std::max(heard_ms, loop().stepped_ms);  // a step of node time is no silence
-  std::uint64_t next = expires_ms_;
+  std::uint64_t next = std::min(expires_ms_, refresh_if_due());
   if (session_.keep_alive_s() > 0) {
     const std::uint64_t timeout = session_.keep_alive_s() * 1500ULL;  // [MQTT-3.1.2-22]
     if (now >= heard_ms + timeout) {

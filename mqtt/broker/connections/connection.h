@@ -200,6 +200,8 @@ class Connection : public LoopClient, public TimingWheel::Timer {
   void log_in();
   void on_verdict(const auth::ConnectVerdict& verdict);
   void enter();
+  std::uint64_t refresh_if_due();
+  void on_refreshed(const auth::ConnectVerdict& verdict);
   bool take_mount_point();
   bool subscribe_automatically();
   bool has_rights_for(const session::Session::Topics& topics);
@@ -250,7 +252,7 @@ class Connection : public LoopClient, public TimingWheel::Timer {
   std::string input_;  // bytes that are not a whole packet yet, or that must wait
   Pace in_;
   Pace out_;
-  std::uint64_t question_ = 0;         // id of the pending login at the Authority; 0: none
+  std::uint64_t question_ = 0;         // id of its login or refresh at the Authority; 0: none
   std::uint64_t expires_ms_ = kNever;  // when the login expires
   std::unique_ptr<Exchange> exchange_;
   dispatch::PausePtr rights_pause_;  // while the next packet waits for the HTTP service

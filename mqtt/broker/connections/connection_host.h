@@ -33,6 +33,8 @@ class ConnectionHost {
   virtual bool takes_connect() const = 0;
   /// Gives a client that has logged in the limits of its tenant. An error refuses the client.
   virtual codec::ReasonCode enter_tenant(Connection& connection) = 0;
+  /// Applies the changed rules of a connected client to its subscriptions.
+  virtual void review(Connection& connection) = 0;
   /// Leads to Connection::granted(), or to a refusal.
   virtual void attach_session(Connection& connection) = 0;
   /// Sends CONNACK, once the connection has become the owner of its client id.

@@ -1,5 +1,5 @@
 // Authenticates and authorises a connecting client. Also handles AUTH packets, and the later
-// permission checks by an HTTP service.
+// permission checks by an HTTP service or a database.
 #include <string>
 #include <utility>
 #include <vector>
@@ -68,10 +68,12 @@ void Connection::log_in() {
                   "an operator has yet to confirm the salvaged users");
   }
   if (close_if_barred()) return;
-  // The callback is never called after forget_question().
-  question_ = loop().authority.on_connect(
+  // The callback is never called after forget_question(). If it is called at once, it may ask a
+  // question of its own.
+  const std::uint64_t question = loop().authority.on_connect(
       session_.connect_packet(), origin,
       [this](const auth::ConnectVerdict& verdict) { on_verdict(verdict); });
+  if (question != 0) question_ = question;
 }
 
 bool Connection::close_if_barred() {
@@ -95,12 +97,14 @@ bool Connection::close_if_barred() {
     close(codec::ReasonCode::not_authorized, End::not_authorized, why);
     return true;
   }
+  const bool is_connected = phase_ == Phase::open && session_.state() == Session::State::connected;
+  // A reload may have shortened the time until the next refresh.
+  if (is_connected && who->lookup) connections().wheel().add(*this, now_ms);
   if (!who || who->credential == auth::kByToken || who->credential == auth::kByService)
     return false;
   const std::uint64_t until_ms =
       users.valid_until_ms(*who, loop().node.shared.wall_time()).value_or(kNever);
-  if (std::exchange(expires_ms_, until_ms) != until_ms && phase_ == Phase::open &&
-      session_.state() == Session::State::connected)
+  if (std::exchange(expires_ms_, until_ms) != until_ms && is_connected)
     connections().wheel().add(*this, now_ms);
   return false;
 }
@@ -123,6 +127,15 @@ void Connection::on_verdict(const auth::ConnectVerdict& verdict) {
     return;
   }
   if (exchange_) exchange_->answer = verdict.data;
+  if (!verdict.identity->lookup && loop().authority.directory().lacks_rows(*verdict.identity)) {
+    const auto go_on = [this, login = verdict](auth::ConnectVerdict with_rows) {
+      with_rows.lasts_ms = login.lasts_ms;
+      with_rows.data = login.data;
+      on_verdict(with_rows);
+    };
+    question_ = loop().authority.look_up(verdict.identity, client_id(), peer_, go_on);
+    return;
+  }
   access_.identity = auth::with_listener_role(verdict.identity, peer_.default_role());
   access_.rights = nullptr;  // drop the rights of an earlier try
   expires_ms_ = verdict.lasts_ms != 0 ? loop().now_ms + verdict.lasts_ms : kNever;
@@ -158,8 +171,12 @@ void Connection::enter() {
     }
     if (wait != LoopRights::Wait::over) return;
   }
-  const bool allowed = !will || loop().rights.decide(access_, auth::Action::publish, client_id(),
-                                                     will->topic) == auth::Decision::allowed;
+  const bool allowed =
+      !will ||
+      loop().rights.decide(access_, auth::Action::publish, client_id(), will->topic,
+                           auth::Traits{will->qos, will->retain,
+                                        static_cast<std::uint32_t>(will->payload.size())}) ==
+          auth::Decision::allowed;
   if (!allowed && session_.unmounted(will->topic).starts_with(topic::kBridgeStates)) {
     // Drop the will, but admit the client, as Mosquitto does. Every Mosquitto bridge sets a will on
     // this $SYS topic, which even the ACL rule `topic readwrite #` does not cover.
@@ -175,6 +192,35 @@ void Connection::enter() {
     has_named_status = will->retain && !session_.connect_packet().client_id.empty();
   }
   host_.attach_session(*this);
+}
+
+// -- rows of a database
+
+/// Asks the database about this client again, if it is time. Returns when to call this next.
+std::uint64_t Connection::refresh_if_due() {
+  const std::uint64_t due_ms = loop().authority.refresh_due_ms(*identity()).value_or(kNever);
+  if (due_ms > loop().now_ms) return due_ms;
+  if (question_ == 0) {
+    question_ = loop().authority.look_up(
+        identity(), client_id(), peer_,
+        [this](const auth::ConnectVerdict& verdict) { on_refreshed(verdict); });
+  }
+  return kNever;
+}
+
+void Connection::on_refreshed(const auth::ConnectVerdict& verdict) {
+  question_ = 0;
+  if (session_.state() != Session::State::connected || phase_ != Phase::open) return;
+  const bool has_new_rules = verdict.identity && verdict.identity->given != identity()->given;
+  if (has_new_rules) access_.rights = nullptr;
+  if (verdict.identity) access_.identity = verdict.identity;
+  if (codec::is_error(verdict.reason))
+    return close(verdict.reason, End::not_authorized, verdict.why);
+  connections().wheel().add(*this, loop().now_ms);
+  if (!has_new_rules) return;
+  loop().rights.take(*this);
+  host_.review(*this);
+  rights_known();
 }
 
 // -- exchanges [MQTT-4.12]
@@ -231,7 +277,9 @@ void Connection::on_authenticated(const auth::ConnectVerdict& verdict) {
           "authenticated again as another user");
     return;
   }
-  access_.identity = auth::with_listener_role(verdict.identity, peer_.default_role());
+  // It is the same user, so the rules from the database stay.
+  if (!identity()->lookup)
+    access_.identity = auth::with_listener_role(verdict.identity, peer_.default_role());
   session_.authenticate(codec::ReasonCode::success, auth::kScram, verdict.data);
   loop().dispatch.mark_dirty(session_);
 }

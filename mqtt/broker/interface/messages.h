@@ -201,6 +201,7 @@ struct ClientLeft {
 struct CredentialVerdict {
   std::uint64_t token = 0;
   auth::LoginResult result = auth::LoginResult::no;
+  auth::LookupResultRef found{};  // set if the database was asked
 };
 /// Broker -> token checker: a JSON Web Token that a client sent as its password.
 struct TokenCheck {

@@ -1,10 +1,13 @@
 #include "mqtt/broker/loop/loop_authority.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "config/base/release.h"
+#include "mqtt/auth/lookup_verdict.h"
 #include "mqtt/auth/service.h"
 #include "mqtt/broker/loop/answer_time.h"
+#include "mqtt/codec/reasons.h"
 
 namespace skald::broker {
 
@@ -26,11 +29,17 @@ auth::ConnectVerdict verdict_of(auth::LoginResult result) {
     case LoginResult::tenant_rate:
       return {ReasonCode::connection_rate_exceeded, nullptr, "connect rate of the tenant"};
     case LoginResult::busy:
-      return {ReasonCode::server_busy, nullptr, "too many passwords to verify"};
+      return {ReasonCode::server_busy, nullptr, "too many logins wait"};
     case LoginResult::unavailable:
       return {ReasonCode::server_unavailable, nullptr, "the password could not be verified"};
   }
   return {};
+}
+
+/// The name under which failed logins are counted. Without a user name, they count under the client
+/// id. The NUL prefix avoids a clash with real user names.
+std::string counted_name(const std::string& user_name, const std::string& client_id) {
+  return auth::spelled_out(user_name.empty() ? std::string(1, '\0') + client_id : user_name);
 }
 
 }  // namespace
@@ -75,6 +84,10 @@ bool LoopAuthority::ask(std::uint64_t token, const codec::Connect& connect,
   }
   Waiting& waiting = waiting_[token];
   waiting = {std::move(done), admission.identity};
+  if (admission.may_look_up) {
+    waiting.lookup = std::make_shared<const auth::Lookup>(
+        auth::lookup_of_login(directory(), connect, origin.address));
+  }
   if (admission.outcome == Outcome::check_token) {
     loop_.ready.tokens.push_back(
         {.id = id_of(token),
@@ -89,21 +102,82 @@ bool LoopAuthority::ask(std::uint64_t token, const codec::Connect& connect,
     waiting.login->connect.password = connect.password;
     waiting.login->origin = origin;
     const std::string user_name = connect.user_name.value_or("");
-    // Failed logins are counted per name. If the client sent no user name, count them under its
-    // client id instead. The NUL prefix avoids a clash with real user names.
-    const std::string name =
-        user_name.empty() ? std::string(1, '\0') + connect.client_id : user_name;
     hand_to_authenticator({.id = id_of(token),
-                           .name = auth::spelled_out(name),
+                           .name = counted_name(user_name, connect.client_id),
                            .password = connect.password.value_or(""),
                            .address = origin.address,
                            .question = auth::login_question(connect, origin),
                            .user_name = user_name},
                           nullptr);
+  } else if (admission.outcome == Outcome::look_up) {
+    const bool by_name = directory().database()->login.has(config::Query::username);
+    hand_to_authenticator(
+        {.id = id_of(token),
+         .name = counted_name(by_name ? *connect.user_name : "", connect.client_id),
+         .password = *connect.password,
+         .address = origin.address,
+         .lookup = waiting.lookup},
+        nullptr);
   } else {
     check_password(token, connect, origin, admission);
   }
   return true;
+}
+
+std::uint64_t LoopAuthority::look_up(const auth::IdentityRef& who, const std::string& client_id,
+                                     const Peer& peer, OnConnect done) {
+  auth::Lookup lookup = who->lookup
+                            ? *who->lookup
+                            : auth::lookup_of_rights(directory(), *who, client_id, peer.address);
+  lookup.database = directory().database();
+  lookup.is_refresh = who->lookup != nullptr;
+  const std::uint64_t token = ++last_token_;
+  Waiting& waiting = waiting_[token] = {std::move(done), who};
+  waiting.lookup = std::make_shared<const auth::Lookup>(std::move(lookup));
+  loop_.ready.logins.push_back({.id = id_of(token),
+                                .tenant = if_known(who->tenant),
+                                .address = peer.address,
+                                .lookup = waiting.lookup});
+  return token;
+}
+
+std::optional<mqtt::TimeMs> LoopAuthority::refresh_due_ms(const auth::Identity& who) const {
+  // If the queries are gone, why_barred() closes the client.
+  if (!who.lookup || !directory().database()) return std::nullopt;
+  if (who.lookup->logs_in && !directory().has_database_logins()) return std::nullopt;
+  return who.lookup->read_ms + directory().database()->refresh_ms;
+}
+
+auth::ConnectVerdict LoopAuthority::verdict_on_rows(const Waiting& asked,
+                                                    const CredentialVerdict& verdict) {
+  auth::Lookup lookup = *asked.lookup;
+  // Clients that connect or fail together must not refresh together.
+  const auto up_to = [&](std::uint64_t most) { return verdict.token * 2'654'435'761 % (most + 1); };
+  const std::uint64_t period_ms = lookup.database->refresh_ms;
+  lookup.read_ms =
+      loop_.now_ms - (lookup.is_refresh ? 0 : std::min(up_to(period_ms / 2), loop_.now_ms));
+  const auth::Identity* const known = lookup.tries_password() ? nullptr : asked.identity.get();
+  auth::ConnectVerdict answer =
+      verdict.found && (verdict.result == auth::LoginResult::yes || !verdict.found->is_answered())
+          ? auth::verdict_on_lookup(directory(), known, lookup, *verdict.found)
+          : verdict_of(verdict.result);
+  if (answer.reason == ReasonCode::success) share_rules(answer.identity);
+  if (!lookup.is_refresh || !codec::passes_by_itself(answer.reason)) return answer;
+  const std::uint64_t again_ms = std::min(period_ms, auth::kRefreshAgainMs);
+  lookup.read_ms -= std::min(period_ms - again_ms + up_to(again_ms / 2), lookup.read_ms);
+  return {ReasonCode::success, auth::with_lookup(*asked.identity, lookup, asked.identity->given)};
+}
+
+/// A whole fleet may have one user with thousands of rows, so its clients must share them.
+void LoopAuthority::share_rules(auth::IdentityRef& identity) {
+  if (!identity->given) return;
+  const std::string key = identity->tenant + '/' + identity->user;
+  const auth::GivenRulesRef same = rules_by_user_.find(key);
+  if (same == identity->given) return;
+  if (!same || *same != *identity->given) return rules_by_user_.put(key, identity->given);
+  const auto copy = std::make_shared<auth::Identity>(*identity);
+  copy->given = same;
+  identity = copy;
 }
 
 void LoopAuthority::go_on(std::uint64_t question, const std::string& data) {
@@ -142,7 +216,8 @@ void LoopAuthority::check_password(std::uint64_t token, const codec::Connect& co
                          .password = *connect.password,
                          .address = origin.address,
                          .hash = *admission.password,
-                         .rules = directory().version()},
+                         .rules = directory().version(),
+                         .fallback = waiting_.at(token).lookup},
                         admission.identity.get());
 }
 
@@ -158,7 +233,7 @@ void LoopAuthority::hand_to_authenticator(auth::Login login, const auth::Identit
   login.tenant = if_known(login.name.substr(0, login.name.find('/')));
   // Apply the tenant's connect rate limit only if the tenant is already certain. For example, the
   // HTTP service may still assign the client to another tenant.
-  login.paced = !login.tenant.empty() && login.question.empty() &&
+  login.paced = !login.tenant.empty() && login.question.empty() && !login.lookup &&
                 (identity == nullptr || identity->tenant == login.tenant);
   loop_.ready.logins.push_back(std::move(login));
 }
@@ -170,6 +245,8 @@ const char* LoopAuthority::why_barred(const auth::Identity& who, std::string_vie
   if (const char* why = directory().why_barred(who, client_id)) return why;
   const bool is_welcome = who.user.empty() && peer.anonymous != config::Anonymous::standard;
   if (!is_welcome && directory().is_stale(who, peer.loopback)) return "the user has changed";
+  if (directory().lacks_rows(who) || (who.lookup && !directory().database()))
+    return "its rights come from another source now";
   const auth::TokenRulesRef& tokens = directory().tokens();
   return who.token && tokens ? tokens->why_untrusted(*who.token, issuer_keys_) : nullptr;
 }
@@ -209,6 +286,8 @@ void LoopAuthority::on_verdict(const CredentialVerdict& verdict) {
   if (found == waiting_.end()) return;
   const Waiting asked = std::move(found->second);
   waiting_.erase(found);
+  if (verdict.found || (asked.lookup && !asked.lookup->tries_password()))
+    return asked.done(verdict_on_rows(asked, verdict));
   auth::ConnectVerdict answer = verdict_of(verdict.result);
   if (answer.reason == ReasonCode::success) {
     // The user may have been changed or removed while the password was being verified.

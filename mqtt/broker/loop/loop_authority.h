@@ -1,5 +1,6 @@
 // Authenticates the clients of one loop. It looks users up in its own snapshot of the directory,
-// and leaves the slow checks (passwords, tokens, the HTTP service) to the authenticator actor.
+// and leaves the slow checks (passwords, tokens, the HTTP service, the database) to the
+// authenticator actor.
 //
 // A part of the loop's broker. Bound: each connection of the loop has at most one question pending
 // at the authenticator.
@@ -16,6 +17,7 @@
 #include "mqtt/auth/admission.h"
 #include "mqtt/auth/authority.h"
 #include "mqtt/auth/scram.h"
+#include "mqtt/auth/weak_cache.h"
 #include "mqtt/broker/interface/messages.h"
 #include "mqtt/broker/interface/ready.h"
 #include "mqtt/broker/loop/loop_stats.h"
@@ -41,6 +43,13 @@ class LoopAuthority final : public auth::Authority {
   void go_on(std::uint64_t question, const std::string& data) override;
   void forget(std::uint64_t question) override;
   void postpone(std::uint64_t question) override;
+
+  /// Reads the rows of a client that has logged in: its first, or those of a refresh. Returns the
+  /// question, as on_connect() does. A refresh without an answer succeeds, with the old rules.
+  std::uint64_t look_up(const auth::IdentityRef& who, const std::string& client_id,
+                        const Peer& peer, OnConnect done);
+  /// The time of the client's next refresh; absent if it needs none.
+  std::optional<mqtt::TimeMs> refresh_due_ms(const auth::Identity& who) const;
 
   void on_verdict(const CredentialVerdict& verdict);
   void on_login_verdict(const LoginVerdict& result);
@@ -74,12 +83,15 @@ class LoopAuthority final : public auth::Authority {
     auth::IdentityRef identity;  // null if the user does not exist, or has not been determined yet
     std::unique_ptr<Login> login{};
     std::unique_ptr<auth::ScramLogin> exchange{};
+    auth::LookupRef lookup{};
   };
 
   bool ask(std::uint64_t token, const codec::Connect& connect, const auth::Origin& origin,
            const auth::Admission& admission, OnConnect done);
   void check_password(std::uint64_t token, const codec::Connect& connect,
                       const auth::Origin& origin, const auth::Admission& admission);
+  auth::ConnectVerdict verdict_on_rows(const Waiting& asked, const CredentialVerdict& verdict);
+  void share_rules(auth::IdentityRef& identity);
   std::string if_known(const std::string& tenant) const;
   void hand_to_authenticator(auth::Login login, const auth::Identity* identity);
 
@@ -87,6 +99,7 @@ class LoopAuthority final : public auth::Authority {
   auth::DirectoryRef directory_;
   auth::KeyDigests issuer_keys_;  // at `auth.token_jwks_url`; empty: not known
   auth::ScramLibrary scram_;
+  auth::WeakCache<auth::GivenRules> rules_by_user_;  // those from the database
   absl::flat_hash_map<std::uint64_t, Waiting> waiting_;
   // The records that wait for that tick, by key: at most 256. Other clients try again.
   std::map<std::string, std::string> renewed_;

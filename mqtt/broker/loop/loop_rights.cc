@@ -210,6 +210,7 @@ auth::Explanation LoopRights::explain(const auth::Identity& identity, Action act
 std::string LoopRights::cause_of_denial(LoopClient& client, const char* why) const {
   if (why != nullptr) return why;
   if (client.access().service) return "the HTTP service for rights";
+  if (client.identity()->given && client.identity()->lookup) return "rows of the database";
   if (client.identity()->given) return "rules that come with logins";
   const auth::Policy policy = authorizer_.directory()->policy_of_user(*client.identity());
   return policy.roles.empty() ? "rules in files" : "role " + std::string(policy.roles);
@@ -245,8 +246,12 @@ void LoopRights::report_denial(LoopClient& client, Action action, std::string_vi
   ++loop_.stats.of(identity.tenant).refused_by_rights;
   const std::string rule =
       denials_.add(identity, client.client_id(), action, topic, digest(client), loop_.now_ms, [&] {
-        return why != nullptr ? std::string(why)
-                              : explain(identity, action, client.client_id(), topic).rule;
+        if (why != nullptr) return std::string(why);
+        // An explanation does not know the packet, so it allows where only a condition has denied.
+        const auth::Explanation found = explain(identity, action, client.client_id(), topic);
+        return identity.lookup && found.decision == Decision::allowed
+                   ? "a row's condition on QoS, retain flag or size; `login test` shows it"
+                   : found.rule;
       });
   const bool publishes = action == Action::publish;
   loop_.workspace.symptoms.add(

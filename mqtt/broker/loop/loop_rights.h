@@ -63,12 +63,22 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
   /// Checks one permission; see auth::Authorizer::decide(). Once await() has got the answers for a
   /// publish or subscribe, the result is never `unknown`.
   auth::Decision decide(auth::Access& access, auth::Action action, std::string_view client_id,
-                        std::string_view topic) {
+                        std::string_view topic, std::optional<auth::Traits> traits = {}) {
     if (action == auth::Action::publish && !bridge::StateGuard::ignores(topic) &&
         !bridge_states_.allows(*access.identity, client_id, topic)) [[unlikely]] {
       return auth::Decision::denied;
     }
-    return authorizer_.decide(access, action, client_id, topic, loop_.now_ms);
+    return authorizer_.decide(access, action, client_id, topic, loop_.now_ms, traits);
+  }
+  /// decide() for a PUBLISH whose destination is `topic`.
+  auth::Decision decide_publish(auth::Access& access, std::string_view client_id,
+                                std::string_view topic, const mqtt::PublicationView& publication) {
+    if (authorizer_.allows_everything(access) && bridge::StateGuard::ignores(topic))
+      return auth::Decision::allowed;
+    return decide(access, auth::Action::publish, client_id, topic,
+                  auth::Traits{publication.info.qos,
+                               publication.info.retain || publication.info.retains_later,
+                               static_cast<std::uint32_t>(publication.payload.size())});
   }
   /// True if the client may receive every topic that matches `filter`; see auth::Authorizer.
   bool receives_all(auth::Access& access, std::string_view client_id, std::string_view filter) {

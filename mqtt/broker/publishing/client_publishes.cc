@@ -103,7 +103,7 @@ bool ClientPublishes::admits_delay(Connection& from, mqtt::PublicationView& publ
         session.limits().sparkplug && topic.starts_with(kCertificates) && !from.peer().own;
   }
   const auth::Decision right =
-      loop_.rights.decide(from.access(), auth::Action::publish, session.client_id(), topic);
+      loop_.rights.decide_publish(from.access(), session.client_id(), topic, publication);
   if (right != auth::Decision::allowed || is_reserved) [[unlikely]] {
     if (right == auth::Decision::unknown) {
       from.close_without_rights();

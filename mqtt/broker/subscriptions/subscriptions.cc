@@ -284,8 +284,8 @@ void Subscriptions::finish_automatic(Connection& client, const PendingAck& pendi
 // -- subscribing
 
 ReasonCode Subscriptions::judge(Connection& from, std::string_view filter,
-                                const topic::Filter& parsed, std::uint32_t subscription_id,
-                                bool by_operator) {
+                                const topic::Filter& parsed, codec::QoS qos,
+                                std::uint32_t subscription_id, bool by_operator) {
   const Session& session = from.session();
   if (!parsed.ok()) return ReasonCode::topic_filter_invalid;
   if (parsed.shared() && !session.limits().shared_available) {
@@ -297,10 +297,10 @@ ReasonCode Subscriptions::judge(Connection& from, std::string_view filter,
   if (subscription_id != 0 && !session.limits().subscription_ids_available) {
     return ReasonCode::subscription_identifiers_not_supported;
   }
-  const auth::Decision right = by_operator
-                                   ? auth::Decision::allowed
-                                   : loop_.rights.decide(from.access(), auth::Action::subscribe,
-                                                         session.client_id(), filter);
+  const auth::Decision right =
+      by_operator ? auth::Decision::allowed
+                  : loop_.rights.decide(from.access(), auth::Action::subscribe, session.client_id(),
+                                        filter, auth::Traits{qos});
   if (right == auth::Decision::unknown) {
     from.close_without_rights();
     return ReasonCode::unspecified_error;
@@ -411,7 +411,7 @@ ReasonCode Subscriptions::subscribe_one(Connection& from, codec::Subscribe::Entr
                           is_note ? topic::Limits{} : topic_limits(session.limits()));
   const ReasonCode judged =
       judge(from, present, present == entry.filter ? parsed : topic::parse_filter(present),
-            subscription_id, pending.to_operator != nullptr);
+            entry.options.qos, subscription_id, pending.to_operator != nullptr);
   if (judged != ReasonCode::success) return judged;
   if (leaves_mount_point(from, entry.filter, present, pending)) return ReasonCode::not_authorized;
   const std::size_t bytes = entry.filter.size() + session.client_id().size();

@@ -131,7 +131,7 @@ class Subscriptions {
   void start_reader(const StreamReaders::Wanted& wanted, const Token& token);
   void acknowledge(session::Session& session, PendingAck pending);
   codec::ReasonCode judge(Connection& from, std::string_view filter, const topic::Filter& parsed,
-                          std::uint32_t subscription_id, bool by_operator);
+                          codec::QoS qos, std::uint32_t subscription_id, bool by_operator);
   codec::ReasonCode check_stream(Connection& from, std::string& filter, PendingAck& pending);
   void finish_automatic(Connection& client, const PendingAck& pending);
   bool leaves_mount_point(Connection& from, const std::string& filter, std::string_view present,

@@ -303,6 +303,8 @@ class MqttNode final : private broker::Shared {
   };
   /// If set, each start and each reload calls it. It must not fail for a start.
   std::function<Result<Files>()> read_files;
+  /// Must be set if the files name a database.
+  std::function<auth::LookupResult(const auth::Lookup&)> ask_database;
 
   // -- for clients. `socket` identifies a connection, even one of an earlier process.
 

@@ -86,19 +86,28 @@ void MqttNode::await_edits(Micros until, const admin::Reply& reply) {
   });
 }
 
-/// Passwords are verified at once. No service is asked, and no JSON Web Token is checked.
+/// Passwords are verified, and the database answers, at once. No service is asked, and no JSON Web
+/// Token is checked.
 void MqttNode::verify(broker::Ready& ready) {
   failed_logins_ += ready.failed_logins;
   if (ready.logins.empty()) return;
   const std::uint64_t now_ms = wall_us() / kMillisecond;
   for (auth::Login& login : ready.logins) logins_->take(std::move(login), now_ms);
-  while (const std::optional<auth::Login> login = logins_->next(now_ms))
-    logins_->compared(*login, login->hash.matches(login->password), now_ms);
+  for (;;) {
+    if (const std::optional<auth::Login> login = logins_->next(now_ms)) {
+      logins_->compared(*login, login->hash.matches(login->password), now_ms);
+    } else if (const std::optional<auth::Login> asking = logins_->next_lookup(now_ms)) {
+      const auto found = std::make_shared<const auth::LookupResult>(ask_database(*asking->lookup));
+      logins_->looked_up(*asking, found, now_ms);
+    } else {
+      break;
+    }
+  }
   for (const auth::LoginScheduler::Answer& answer : logins_->answers()) {
     failed_logins_ += answer.result == auth::LoginResult::no;
     tell(static_cast<std::uint16_t>(broker::asking_loop(answer.id)),
          [answer](broker::Broker& broker) {
-           broker.on_verdict({broker::token_of(answer.id), answer.result});
+           broker.on_verdict({broker::token_of(answer.id), answer.result, answer.found});
          });
   }
 }

@@ -42,7 +42,7 @@ def test_a_certificate_does_not_replace_the_key():
         listener = '[[listener]]\nport = 0\nprotocol = "tls"\n' + rsa_certificate(place)
         with Configured(listener) as far:
             with Near(place, far.port, more=BY_KEY) as near:
-                near.wait_for_log("it shows a certificate, so it does not know the psk_identity")
+                near.wait_for_log("a certificate, so it does not know the psk_identity; check")
                 check(not far.logged("New client connected"), "the bridge has sent its CONNECT")
 
 
