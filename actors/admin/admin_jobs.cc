@@ -5,6 +5,8 @@
 #include "actors/loop/envelope.h"
 #include "actors/messages/admin.h"
 #include "actors/sink/sinks.h"
+#include "actors/sql/sql_connection.h"
+#include "mqtt/admin/login_trial.h"
 #include "mqtt/admin/operations/chart.h"
 #include "mqtt/admin/operations/debugging.h"
 #include "mqtt/admin/operations/maintenance.h"
@@ -39,7 +41,12 @@ void AdminJobs::run(admin::Executor::Kind kind, admin::OperatorCommand job) {
   if (kind == admin::Executor::hasher) {
     if (!hasher_) hasher_.emplace().start();
     return hasher_->submit([&node = node_, job = std::move(job), reply] {
-      reply(admin::hash_of_password(job.command, NodeView(node)));
+      const auto* test = job.command.get_if<admin::TestLogin>();
+      if (test == nullptr) return reply(admin::hash_of_password(job.command, NodeView(node)));
+      const auto users = node.tenant_rules.newest()->users->with(node.records.newest());
+      reply(admin::try_login(
+          *test, *users, node.options.listeners, node.clock.now_ms(),
+          [](const auth::Lookup& lookup) { return sql::Connection().read(lookup); }));
     });
   }
   if (const auto* test = job.command.get_if<admin::SinkCommand>()) {

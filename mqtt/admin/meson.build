@@ -10,7 +10,7 @@ admin_units = {
     'store/stream_queries.cc')],
   'admin': [cold_unit, files('bridge_changes.cc',
     'audit_log.cc', 'calls.cc', 'declared_lists.cc', 'dispatcher.cc', 'known_tenants.cc',
-    'node_readings.cc', 'own_operations.cc', 'own_parts.cc', 'room_answers.cc',
+    'login_trial.cc', 'node_readings.cc', 'own_operations.cc', 'own_parts.cc', 'room_answers.cc',
     'set_up_commands.cc', 'set_up_room.cc', 'statistics.cc', 'stats.cc', 'status_rounds.cc',
     'sys_topics.cc', 'tenant_limits.cc',
     'planning.cc', 'plans/client_plans.cc', 'plans/message_plans.cc', 'plans/node_plans.cc',

@@ -144,6 +144,11 @@ void OwnOperations::handle(SinkCommand& command, const Requester& by) {
 }
 
 template <>
+void OwnOperations::handle(TestLogin& command, const Requester& by) {
+  calls_.command({Executor::hasher}, command, by.reply);
+}
+
+template <>
 void OwnOperations::handle(ShowChart& question, const Requester& by) {
   calls_.command(kFirstLoop, question, [this, question, reply = by.reply](Answer found) {
     if (!found.is<ChartMessages>()) return reply(std::move(found));

@@ -24,7 +24,7 @@ struct Executor {
     loop,           ///< LoopQueries
     store,          ///< StoreQueries, and run_command()
     cluster,        ///< cluster_commands.h
-    hasher,         ///< a thread for hash_of_password()
+    hasher,         ///< a thread for hash_of_password() and try_login()
     charts,         ///< a thread for DrawChart
     set_up,         ///< a thread for run_set_up()
     set_up_reader,  ///< another one for questions, so that no change waits for them

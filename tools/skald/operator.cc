@@ -576,6 +576,26 @@ int perform(const Command& command, Question& user, const Invocation& call) {
   return call.show(user);
 }
 
+void add_words(Command& command, admin::TestLogin&) {
+  command.line.add_flag("--ask-password", command.asks_password,
+                        "ask for the password, or read it from standard input");
+}
+
+int perform(const Command& command, admin::TestLogin& test, Invocation call) {
+  if (command.asks_password) test.password = ask_for_password().value_or("");
+  if (command.asks_password && test.password.empty()) return call.fail("the password is empty");
+  bool has_failed = false;
+  const AskFunction ask = [&](const admin::Question& question) {
+    Result<admin::Answer> answer = call.ask(question);
+    const auto* trial = answer ? answer->get_if<admin::LoginTrial>() : nullptr;
+    has_failed = trial != nullptr && !trial->ok;
+    return answer;
+  };
+  const int shown =
+      Invocation{ask, call.timer, call.program, call.json, call.status, call.consent}.show(test);
+  return has_failed ? 1 : shown;
+}
+
 void add_words(Command& command, admin::ImportUsers&) {
   command.line
       .add_option("file", command.file,
@@ -640,13 +660,14 @@ CLI::App& add_line(CLI::App& to, const admin::Descriptor& descriptor) {
   const std::string help(descriptor.help);
   const std::string noun = name.substr(0, name.find('-'));
   if (noun == name || (descriptor.handler.way != admin::Handler::records && noun != "tenant" &&
-                       noun != "stream" && noun != "sink" && noun != "bridge"))
+                       noun != "stream" && noun != "sink" && noun != "bridge" && noun != "login"))
     return *to.add_subcommand(name, help)->group(descriptor.task);
   const auto made = to.get_subcommands([&noun](CLI::App* one) { return one->get_name() == noun; });
   CLI::App* group =
-      made.empty()
-          ? to.add_subcommand(noun, "create, change or delete a " + noun)->group(descriptor.task)
-          : made[0];
+      made.empty() ? to.add_subcommand(noun, noun == "login" ? "`login test USER`: " + help
+                                                             : "create, change or delete a " + noun)
+                         ->group(descriptor.task)
+                   : made[0];
   return *group->require_subcommand(1)
               ->add_subcommand(name.substr(noun.size() + 1), help)
               ->group("Subcommands");

@@ -153,6 +153,10 @@ Status run(const PasswdArguments& arguments) {
 
 }  // namespace
 
+std::optional<std::string> ask_for_password() {
+  return isatty(STDIN_FILENO) == 0 ? read_line() : ask("Password");
+}
+
 Result<std::string> ask_for_hash() {
   const auto hash = make_hash({});
   if (!hash) return hash.error();

@@ -23,6 +23,8 @@ struct PasswdArguments {
 
 /// Asks for a password on the terminal, or reads a line of standard input. Returns its hash.
 Result<std::string> ask_for_hash();
+/// Asks once for an existing password, or reads it from standard input.
+std::optional<std::string> ask_for_password();
 
 CLI::App* add_passwd_command(CLI::App& app, PasswdArguments& arguments);
 /// Runs `skald passwd`, and returns the exit code.

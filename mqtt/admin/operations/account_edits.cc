@@ -232,7 +232,9 @@ Answer edit_accounts(const Question& command, const Accounts& accounts, records:
              accounts.doubts_clock,
              accounts.files.admin.public_metrics,
              accounts.users.admits_unlisted(),
-             accounts.users.has_access_list() ? "it follows the ACL file"
+             accounts.users.database() && accounts.users.database()->rights.is_set()
+                 ? "the database decides its rights"
+             : accounts.users.has_access_list() ? "it follows the ACL file"
              : accounts.users.default_roles().depend_on_listener()
                  ? "it gets the default role of its listener"
                  : "it gets the default role " + (role.empty() ? "all" : config::escaped(role))};

@@ -10,6 +10,11 @@
 
 namespace skald::admin {
 
+inline Parameter secret_parameter(Parameter parameter) {
+  parameter.is_secret = true;
+  return parameter;
+}
+
 struct DenialInfo {
   NodeId node;
   std::string tenant;
@@ -95,7 +100,7 @@ struct ExplainPermission {
             {"client_id", as_string(&client_id), "--client-id",
              "its client id; if absent, one that it may use"},
             {"by", as_word(&by), "--by",
-             "how it logs in: password, certificate, psk, token or service"},
+             "how it logs in: password, certificate, psk, token, service or database"},
             {"port", between(&port, 0, UINT16_MAX), "--listener", "the port of its listener"}};
   }
   /// Requires: check() has passed.
@@ -116,6 +121,55 @@ struct ExplainPermission {
     return answer.decision + ": " + config::escaped(answer.rule) + "\n(supposing the user " +
            config::escaped(answer.user) + " logs in " + answer.login + ", with the client id " +
            or_dash(answer.client_id) + ")\n";
+  }
+};
+
+struct LoginStep {
+  std::string step;
+  bool ok = true;
+  std::string text;  ///< never a hash or password
+  SKALD_RECORD(step, ok, text)
+};
+
+struct LoginTrial {
+  bool ok = true;  ///< if not, the last step has failed
+  std::vector<LoginStep> steps;
+  SKALD_RECORD(ok, steps)
+};
+
+/// See mqtt/admin/login_trial.h.
+struct TestLogin {
+  using Answer = LoginTrial;
+  static constexpr OperationInfo kInfo{
+      .name = "login-test",
+      .help = "try a user's login on this node, and tell which step fails",
+      .details =
+          "It asks the files, the stored users and the database, but no HTTP service. It does not "
+          "count as a failed login.",
+      .role = config::Role::operate};
+  std::string name{};
+  std::string password{};
+  std::string client_id{};
+  std::string address{};
+  std::string by{};
+  std::uint64_t port = 0;
+
+  Parameters parameters() {
+    return {
+        {"name", as_string(&name), "user", "the user name, as the client sends it", kRequired},
+        secret_parameter({"password", as_string(&password), {}, "if absent, it is not checked"}),
+        {"client_id", as_string(&client_id), "--client-id", "its client id; if absent, the name"},
+        {"address", as_word(&address), "--address", "its IP address; if absent, 127.0.0.1"},
+        {"by", as_word(&by), "--by",
+         "suppose that a certificate, psk, token or service has admitted it"},
+        {"port", between(&port, 0, UINT16_MAX), "--listener", "the port of its listener"}};
+  }
+  static std::string view(const LoginTrial& answer, const ClusterStatus&) {
+    std::string text;
+    for (const LoginStep& one : answer.steps)
+      text +=
+          (one.ok ? "ok      " : "FAILED  ") + one.step + ": " + config::escaped(one.text) + "\n";
+    return text + (answer.ok ? "The login works.\n" : "The login fails.\n");
   }
 };
 

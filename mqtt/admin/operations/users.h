@@ -17,11 +17,6 @@
 
 namespace skald::admin {
 
-inline Parameter secret_parameter(Parameter parameter) {
-  parameter.is_secret = true;
-  return parameter;
-}
-
 struct SecretMade {
   std::string name;
   std::string secret;
@@ -487,10 +482,10 @@ struct Ban : Unban {
   }
 };
 
-inline constexpr Task<ListDenials, ExplainPermission, ListUsers, AddUser, ChangeUser, DisableUser,
-                      EnableUser, DeleteUser, ImportUsers, ListRoles, SetRole, DeleteRole,
-                      ListTokens, AddToken, ChangeToken, DeleteToken, ListBans, Ban, Unban,
-                      FindUsersInUse>
+inline constexpr Task<ListDenials, ExplainPermission, TestLogin, ListUsers, AddUser, ChangeUser,
+                      DisableUser, EnableUser, DeleteUser, ImportUsers, ListRoles, SetRole,
+                      DeleteRole, ListTokens, AddToken, ChangeToken, DeleteToken, ListBans, Ban,
+                      Unban, FindUsersInUse>
     kUsersTask{"Users and access"};
 
 }  // namespace skald::admin

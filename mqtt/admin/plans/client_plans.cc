@@ -155,4 +155,6 @@ void add_losses(Differences plan, const Planning& planning) {
   add_closed(one, std::move(plan), planning);
 }
 
+void plan(const TestLogin&, const Planning& planning) { planning.done(Differences{}); }
+
 }  // namespace skald::admin

@@ -14,6 +14,7 @@ void plan(const Kick& command, const Planning& planning);
 void plan(const SubscribeClient& command, const Planning& planning);
 void plan(const UnsubscribeClient& command, const Planning& planning);
 void plan(const SetLimit& command, const Planning& planning);
+void plan(const TestLogin& command, const Planning& planning);
 
 // message_plans.cc
 void plan(const Publish& command, const Planning& planning);

@@ -2,6 +2,7 @@
 
 #include "balancers/cluster/levels.h"
 #include "mqtt/admin/cluster_commands.h"
+#include "mqtt/admin/login_trial.h"
 #include "mqtt/admin/loop/loop_queries.h"
 #include "mqtt/admin/operations/admin_codec.h"
 #include "mqtt/admin/operations/chart.h"
@@ -227,6 +228,10 @@ void MqttNode::Admin::run(admin::Executor by, const admin::OperatorCommand& want
         changes.empty() ? reply(answer) : commit(std::move(changes), answer, reply);
       });
     case admin::Executor::hasher:
+      if (const auto* test = command.get_if<admin::TestLogin>())
+        return reply(admin::try_login(*test, *node_.users_->with(node_.records_),
+                                      node_.options_.config.listeners, view_.now_ms(),
+                                      node_.ask_database));
       return reply(admin::hash_of_password(command, view_));
     case admin::Executor::charts:
       return reply(command.get<admin::DrawChart>().answer());

@@ -124,6 +124,7 @@ def manage(api):
     check(api.call("user_add", name="shop/bob", roles="wide").secrets[0].secret, "a secret")
     equal(api.call("user_change", name="shop/bob", password="sesame").secrets, [])
     equal(api.call("may", name="shop/bob", action="publish", topic="a").decision, "allowed")
+    equal(api.call("login_test", name="shop/bob", password="sesame").ok, True)
     equal(api.call("meters").more, False)
     equal(api.call("denials").denials, [])
     equal(len(api.call("user_import", lines="a\nb", generate=True).secrets), 2)
