@@ -5,7 +5,7 @@ script_runner = executable('script',
     'runner/plan_check.cc', 'runner/words.cc'),
   include_directories: root, implicit_include_directories: false, cpp_args: large_unit,
   link_whole: hot_units, link_with: sim_lib, override_options: cold_unit,
-  dependencies: [allocator, commands, actors, sim_dependencies])
+  dependencies: [allocator, commands, actors, sim_dependencies, dependency('sqlite3')])
 foreach folder : ['access', 'api', 'cluster', 'devices', 'operators', 'problems', 'protocol',
                   'queues', 'retained', 'sessions', 'setup', 'streams', 'tenants']
   place = meson.current_source_dir() / folder

@@ -1,5 +1,7 @@
 #include "tests/scripts/runner/case.h"
 
+#include <sqlite3.h>
+
 #include <algorithm>
 #include <fstream>
 
@@ -14,6 +16,16 @@ constexpr sim::Micros kStep = 250 * sim::kMillisecond;
 void write_file(const std::string& name, const std::string& text) {
   if (name.find('/') != name.npos || !(std::ofstream(name) << text))
     throw ScriptError("cannot write " + name + "; a name has no folder");
+}
+
+void run_sql(const std::string& sql) {
+  sqlite3* file = nullptr;
+  sqlite3_open("fleet.db", &file);
+  const std::string all = "PRAGMA synchronous = OFF; " + sql;
+  const bool is_done = sqlite3_exec(file, all.c_str(), nullptr, nullptr, nullptr) == SQLITE_OK;
+  const std::string why = sqlite3_errmsg(file);
+  sqlite3_close(file);
+  if (!is_done) throw ScriptError("sql: " + why);
 }
 
 /// Replaces each {TEXT*N} by N times that text.
@@ -62,7 +74,8 @@ Lines Case::run(const Step& step) {
   input = expanded(input);
   for (std::string& word : line.words) word = expanded(word);
   if (line.words.empty()) throw ScriptError("the command is missing");
-  const bool takes_time = line.words.front() != "file" && line.words.front() != "later";
+  const bool takes_time =
+      line.words.front() != "file" && line.words.front() != "sql" && line.words.front() != "later";
   const std::optional<Outcome> own = execute(line.words, input, line.waits);
   if (takes_time) is_settled_ = line.waits;
   if (takes_time && line.waits && line.words.front() != "advance") settle();
@@ -98,7 +111,7 @@ std::optional<Outcome> Case::execute(Lines all, const std::string& input, bool w
       command != "connect" && command != "plan")
     throw ScriptError("`on` goes with connect, ctl, http, metrics and plan");
   if (!input.empty() && command != "start" && command != "file" && command != "http" &&
-      command != "repeat")
+      command != "repeat" && command != "sql")
     throw ScriptError("`" + command + "` takes no input");
   if (command == "ctl") return run_ctl(nodes_, nodes_.named(node_name_), words.rest());
   if (command == "plan") return plans_.run(nodes_, nodes_.named(node_name_), words.rest());
@@ -118,6 +131,8 @@ std::optional<Outcome> Case::execute(Lines all, const std::string& input, bool w
     later(Words(words.rest()));
   } else if (command == "file") {
     write_file(words.next("the name"), input);
+  } else if (command == "sql") {
+    run_sql(input);
   } else if (command == "advance") {
     nodes_.pass(Words::duration_in(words.next("the duration")));
   } else if (command == "connect") {

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "actors/sql/sql_connection.h"
 #include "config/file.h"
 #include "mqtt/auth/load_directory.h"
 #include "tools/skald/program.h"
@@ -127,6 +128,9 @@ void Nodes::prepare(MqttNode& node) {
     blank.start();
   };
   node.read_files = [this, &node] { return read_files(node.address, ++reads_); };
+  node.ask_database = [](const auth::Lookup& lookup) {
+    return actors::sql::Connection().read(lookup);
+  };
 }
 
 Lines Nodes::start(const std::vector<MqttNode*>& nodes, bool waits) {
