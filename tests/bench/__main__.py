@@ -45,9 +45,9 @@ BENCHMARKS = {
     **{name: Benchmark(name, program="--program") for name in ("ended", "expired", "scale")},
     **{name: Benchmark(name) for name in (
         "compare", "distance", "fleet", "fleet_returns", "idle", "inboxes", "instructions",
-        "looking", "noisy", "operations", "peers", "presence", "receipts", "retained", "shapes",
-        "sizes", "sizing", "split", "stalls", "start", "storm", "tls", "users", "weather", "window",
-        "zones")},
+        "logins", "looking", "noisy", "operations", "peers", "presence", "receipts", "retained",
+        "shapes", "sizes", "sizing", "split", "stalls", "start", "storm", "tls", "users", "weather",
+        "window", "zones")},
 }
 
 

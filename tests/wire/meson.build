@@ -11,7 +11,7 @@ wire_tests = {
                'retained_first_test', 'two_writers_test'],
   'listeners': ['listener_test', 'socket_test', 'proxies_test', 'client_address_test',
                 'expiry_test', 'segments_test', 'psk_test'],
-  'auth': ['taking_away_test',
+  'auth': ['taking_away_test', 'database_test',
            'fail_closed_test', 'claims_test', 'neighbours_test', 'device_logins_test',
            'auth_test', 'login_test', 'rights_test', 'token_test', 'auth_service_test',
            'scram_test', 'refusal_test', 'passwd_test', 'session_owner_test', 'stored_users_test'],

@@ -17,12 +17,13 @@ import subprocess
 import threading
 
 from tests.wire.admin.api_site import Site
+from tests.wire.auth.databases import Sqlite, recipe
 from tests.wire.certificates import Authority
 from tests.wire.clocks import wrong_clock
 from tests.wire.cluster.snapshots import counter_of, kill_all, roll_back, snapshot
 from tests.wire.harness import folder
-from tools.testbed import (Client, Cluster, Node, WireError, check, ctl, elapse, equal, free_ports,
-                           run, until)
+from tools.testbed import (Client, Cluster, Configured, Node, WireError, check, ctl, elapse, equal,
+                           free_ports, run, until)
 from tools.testbed.damage import flip, largest, zero_end
 from tools.testbed.links import Links
 from tools.testbed.packets import connect, publish
@@ -338,6 +339,15 @@ def scene_of_files():
         witness.sees(reload_failed="node3: .*node3.toml")
         change(backup % place)  # on one node only, as the guide offers
         site.ctl("role", "delete", "r")
+        witness.sees_none()
+
+
+def scene_of_a_database():
+    with Sqlite() as database, Configured(
+            "[[listener]]\nport = 0\n" + recipe("emqx", database), data=True) as node:
+        witness = Witness(node.data)
+        witness.sees(database_fails="skald: sql_url: .*unable to open")
+        database.clear()
         witness.sees_none()
 
 
