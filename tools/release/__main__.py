@@ -33,7 +33,7 @@ def build(arch, *targets):
 def bundle(system, program, folder):
     """The program with all that it loads. Returns the packages that are in it."""
     libraries, loader = system.libraries(program), os.path.basename(loader_of(program))
-    for file in libraries:
+    for file in [*libraries, *system.login_plugins()]:
         name = os.path.basename(file)
         copy(file, f"{folder}/lib/{'loader' if name == loader else name}")
     system.strip(program, f"{folder}/lib/skald")

@@ -60,6 +60,12 @@ class System:
                     unread.append(path)
         return sorted(found)
 
+    def login_plugins(self):
+        """The library for MySQL loads these for the logins that it lacks, as MySQL 8's default."""
+        folder = f"{self.root}/usr/lib/{self.triplet}/libmariadb3/plugin"
+        return [path for name in ("caching_sha2_password", "client_ed25519")
+                if os.path.exists(path := f"{folder}/{name}.so")]
+
     def packages(self, files):
         """Those that own the files, and those that Skald is compiled with: some of them have only
         headers or scripts, which become part of the program."""

@@ -46,7 +46,7 @@ def files_of(system, program):
     """Those that the image takes from `system`. They have the same paths in both."""
     tools = [f"{system.root}/usr/bin/{name}" for name in ("busybox", "curl", "jq")]
     terminal = glob.glob(f"{system.root}/usr/*/terminfo/x/xterm")  # for `skald console`
-    return [*tools, *terminal, *system.libraries(program, *tools)]
+    return [*tools, *terminal, *system.login_plugins(), *system.libraries(program, *tools)]
 
 
 def packages_of_image(system, program):
