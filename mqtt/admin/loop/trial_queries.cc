@@ -33,8 +33,8 @@ void try_connection(broker::Broker& broker, const broker::Connection& connection
   const ClientName name{std::string(session.tenant()), session.client_id()};
   part.add(Finding::kClosed, change.of_login(), 1);
   part.add(Finding::kRefused, change.of_login(), 0, &name);
-  if (connection.will_topic)
-    part.add(Finding::kWills, change.of(auth::Action::publish, *connection.will_topic), 1);
+  if (connection.will)
+    part.add(Finding::kWills, change.of(auth::Action::publish, connection.will->topic), 1);
   const auto try_all = [&](const auto& subscriptions) {
     for (const auto& one : subscriptions) {
       part.spend();

@@ -88,7 +88,7 @@ void SessionHost::accept_session(Connection& connection, const inbox::SessionSta
 /// overtake the will.
 bool SessionHost::delays_goodbye(const Connection& connection) const {
   return connection.session().end() == End::shutting_down && connection.attached &&
-         connection.will_topic && !loop_.cannot_commit && !parts_.lease.refuses_clients() &&
+         connection.will && !loop_.cannot_commit && !parts_.lease.refuses_clients() &&
          SKALD_GUARD(Guard::kGoodbyeAfterDetach);
 }
 

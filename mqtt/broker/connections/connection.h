@@ -200,6 +200,7 @@ class Connection : public LoopClient, public TimingWheel::Timer {
   void log_in();
   void on_verdict(const auth::ConnectVerdict& verdict);
   void enter();
+  bool take_will();
   std::uint64_t refresh_if_due();
   void on_refreshed(const auth::ConnectVerdict& verdict);
   bool take_mount_point();

@@ -161,37 +161,40 @@ void Connection::enter() {
     return refuse(codec::ReasonCode::client_identifier_not_valid, End::client_id_invalid,
                   "this client identifier is reserved for the node's bridges");
   }
-  const auto& will = session_.connect_packet().will;
-  if (will && access_.service) {
-    const auth::TopicUse use{.topic = will->topic};
+  if (session_.connect_packet().will && !take_will()) return;
+  host_.attach_session(*this);
+}
+
+/// Returns false if the client is refused, or must wait for the HTTP service.
+bool Connection::take_will() {
+  const codec::Will& given = *session_.connect_packet().will;
+  if (access_.service) {
+    const auth::TopicUse use{.topic = given.topic};
     const LoopRights::Wait wait = loop().rights.await(*this, {&use, 1});
     awaits_rights_ = wait == LoopRights::Wait::goes_on;
     if (wait == LoopRights::Wait::in_vain) {
       refuse(codec::ReasonCode::server_unavailable, End::server_busy, kNoAnswerAboutRights);
     }
-    if (wait != LoopRights::Wait::over) return;
+    if (wait != LoopRights::Wait::over) return false;
   }
-  const bool allowed =
-      !will ||
-      loop().rights.decide(access_, auth::Action::publish, client_id(), will->topic,
-                           auth::Traits{will->qos, will->retain,
-                                        static_cast<std::uint32_t>(will->payload.size())}) ==
-          auth::Decision::allowed;
-  if (!allowed && session_.unmounted(will->topic).starts_with(topic::kBridgeStates)) {
+  const auth::Traits traits{given.qos, given.retain,
+                            static_cast<std::uint32_t>(given.payload.size())};
+  if (loop().rights.decide(access_, auth::Action::publish, client_id(), given.topic, traits) ==
+      auth::Decision::allowed) {
+    will = std::make_unique<const Will>(Will{given.topic, traits});
+    has_named_status = given.retain && !session_.connect_packet().client_id.empty();
+    return true;
+  }
+  if (session_.unmounted(given.topic).starts_with(topic::kBridgeStates)) {
     // Drop the will, but admit the client, as Mosquitto does. Every Mosquitto bridge sets a will on
     // this $SYS topic, which even the ACL rule `topic readwrite #` does not cover.
     session_.drop_will();
-  } else if (!allowed) {
-    loop().rights.report_denial(*this, auth::Action::publish, will->topic);
-    refuse(codec::ReasonCode::not_authorized, End::not_authorized,
-           "not authorized for the will's topic");
-    return;
+    return true;
   }
-  if (will) {
-    will_topic = std::make_unique<std::string>(will->topic);
-    has_named_status = will->retain && !session_.connect_packet().client_id.empty();
-  }
-  host_.attach_session(*this);
+  loop().rights.report_denial(*this, auth::Action::publish, given.topic);
+  refuse(codec::ReasonCode::not_authorized, End::not_authorized,
+         "not authorized for the will's topic");
+  return false;
 }
 
 // -- rows of a database

@@ -65,7 +65,7 @@ void Evacuation::stop() {
   stopped_ms_ = loop_.now_ms;
   bool has_wills = false;
   for (Connection* client : connections_.all()) {
-    const bool has_will = client->will_topic && !client->may_cancel_will();
+    const bool has_will = client->will && !client->may_cancel_will();
     has_wills |= has_will;
     if (client->has_left()) {  // the client has left by itself, so its will is due
       client->lost();

@@ -43,9 +43,15 @@ class LoopClient {
   const auth::IdentityRef& identity() const { return access_.identity; }
   auth::Access& access() { return access_; }
 
+  /// What the right to publish a will depends on.
+  struct Will {
+    std::string topic;
+    auth::Traits traits;
+  };
+
   std::uint64_t session_id = 0;                   // assigned when the attach begins
   std::uint64_t rights_requester = 0;             // this client's id in LoopRights
-  std::unique_ptr<std::string> will_topic;        // null if the client has no will
+  std::unique_ptr<const Will> will;               // null if the client has no will
   std::shared_ptr<PersistentSession> persistent;  // null unless the session is persistent
 
  protected:

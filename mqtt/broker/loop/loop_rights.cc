@@ -282,10 +282,10 @@ Decision LoopRights::decide_delivery(const session::Session& session, std::strin
 }
 
 Decision LoopRights::decide_will(LoopClient& client, std::function<void(bool)> done) {
-  const auth::TopicUse will{.topic = *client.will_topic, .renewal = true};
+  const auth::TopicUse will{.topic = client.will->topic, .renewal = true};
   auth::Access access = client.access();
-  const bool was_allowed =
-      decide(access, Action::publish, client.client_id(), will.topic) != Decision::denied;
+  const bool was_allowed = decide(access, Action::publish, client.client_id(), will.topic,
+                                  client.will->traits) != Decision::denied;
   if (!access.service || access.service->renew(will, loop_.now_ms)) {
     return was_allowed ? Decision::allowed : Decision::denied;
   }

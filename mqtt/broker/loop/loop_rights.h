@@ -121,7 +121,7 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
   /// Checks whether the will of a closed connection may be published. If the result is `unknown`,
   /// `done` gets the decision within a second. If the HTTP service does not answer in time, its
   /// previous answer is used.
-  /// Requires: LoopClient::will_topic is set.
+  /// Requires: LoopClient::will is set.
   auth::Decision decide_will(LoopClient& client, std::function<void(bool allowed)> done);
   /// True if a client's permissions may be unknown once it has disconnected. Its will must then be
   /// checked with decide_will() as soon as the connection ends.

@@ -538,7 +538,7 @@ void Attachments::detach(Connection& connection, bool stopping) {
   if (sender == connection.session_id) detach.details = details_of(packet);
   if ((session.ended_clean() && SKALD_GUARD(Guard::kCleanHasNoWill)) || !accepted) {
     detach.why = inbox::Detach::Why::clean;
-  } else if (stopping && (!connection.will_topic || connection.may_cancel_will())) {
+  } else if (stopping && (!connection.will || connection.may_cancel_will())) {
     detach.why = inbox::Detach::Why::drain;
   }
   if (session.persistent()) {
@@ -548,7 +548,7 @@ void Attachments::detach(Connection& connection, bool stopping) {
   if (detach.why != inbox::Detach::Why::clean && !may_leave_will(connection)) {
     detach.why = inbox::Detach::Why::clean;
   }
-  if (connection.will_topic) {
+  if (connection.will) {
     // The client returns at once, perhaps to a node whose clock is behind.
     const bool moves = detach.why == inbox::Detach::Why::drain && !loop_.node.is_alone();
     detach.closed_ms = loop_.now_ms - (moves ? 2 * timing::kMaxClockDifferenceMs : 0);
@@ -560,8 +560,8 @@ void Attachments::detach(Connection& connection, bool stopping) {
 /// because permissions from a token or an HTTP service are not available later. If the service must
 /// be asked, the Detach waits for its answer.
 bool Attachments::may_leave_will(Connection& client) {
-  if (!client.will_topic || !loop_.rights.decides_wills_early()) return true;
-  const auto refuse = [this, tenant = client.identity()->tenant, topic = *client.will_topic] {
+  if (!client.will || !loop_.rights.decides_wills_early()) return true;
+  const auto refuse = [this, tenant = client.identity()->tenant, topic = client.will->topic] {
     loop_.stats.done(EventKind::will_dist_error, tenant, topic);
   };
   const std::uint64_t session = client.session_id;
