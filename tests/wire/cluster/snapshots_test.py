@@ -51,7 +51,7 @@ def expect_set_aside(cluster, payload):
     backup, restored = cluster.data(2) + ".backup", cluster.data(2) + "-restored"
     advice = output("salvage", os.path.join(cluster.data(2), "outdated"), backup)
     check("start a separate node" in advice, advice)
-    with Node(arguments=("--data", restored, "--restore", backup)) as node:
+    with Node(arguments=("--port", "0", "--data", restored, "--restore", backup)) as node:
         equal(retained(node), payload, "the data that was set aside")
 
 
@@ -111,7 +111,10 @@ def reset_all(cluster, without_counters):
     for index in (0, 1):
         snapshot(cluster, index)
     cluster.start_all()
-    retain(cluster.nodes[2], b"newest")
+    # The others use its terms again in their first starts. Its log must reach beyond the entries of
+    # those, or the two logs end alike, which is gap 147.
+    for _ in range(100):
+        retain(cluster.nodes[2], b"newest")
     cluster.stop()
     for index in (0, 1):
         roll_back(cluster, index)
@@ -126,6 +129,8 @@ def reset_all(cluster, without_counters):
         for index in (0, 1):
             cluster.start(index)
         cluster.wait()
+        # A node serves before all ranges have had their election.
+        equal(retained(cluster.nodes[0]), b"old", "the retained message")
     for _ in range(20):
         retain(cluster.nodes[0], b"later")
 

@@ -114,7 +114,8 @@ def test_a_failure_is_told_and_retried_and_a_backup_restores():
         names = files_in(backups)
         equal(len(names), 2, names)
         newest = os.path.join(backups, names[-1])
-        with Node(arguments=("--data", os.path.join(place, "data"), "--restore", newest)) as node:
+        with Node(arguments=("--port", "0", "--data", os.path.join(place, "data"),
+                             "--restore", newest)) as node:
             equal(node.subscriber("news").next().payload, b"kept")
 
 
