@@ -109,4 +109,9 @@ std::optional<Url> parse_url(const std::string& text) {
   return parse_by_libcurl(text);
 }
 
+std::string percent_encoded(const std::string& text) {
+  const std::unique_ptr<char, FreeBy<curl_free>> made(curl_easy_escape(nullptr, text.c_str(), 0));
+  return made ? made.get() : "";
+}
+
 }  // namespace skald::config

@@ -33,4 +33,7 @@ struct Url {
 /// Returns nullopt for malformed text. A URL of Kafka is a list of endpoints (endpoint.h).
 std::optional<Url> parse_url(const std::string& text);
 
+/// Escapes all but the unreserved characters of RFC 3986.
+std::string percent_encoded(const std::string& text);
+
 }  // namespace skald::config

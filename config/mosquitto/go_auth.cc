@@ -1,19 +1,16 @@
 #include "config/mosquitto/go_auth.h"
 
-#include <curl/curl.h>
-
 #include <algorithm>
 #include <charconv>
-#include <memory>
 #include <optional>
 #include <set>
 #include <utility>
 
-#include "config/base/free_by.h"
 #include "config/base/text.h"
 #include "config/keys.h"
 #include "config/mosquitto/broker.h"
 #include "config/sql_text.h"
+#include "config/url.h"
 
 namespace skald::config::mosquitto {
 namespace {
@@ -33,11 +30,6 @@ constexpr std::string_view kIdleOfDatabase =
 bool begins_with_any(std::string_view name, std::string_view beginnings) {
   return std::ranges::any_of(words_of(beginnings),
                              [name](std::string_view one) { return name.starts_with(one); });
-}
-
-std::string with_percents(const std::string& text) {
-  const std::unique_ptr<char, FreeBy<curl_free>> made(curl_easy_escape(nullptr, text.c_str(), 0));
-  return made ? made.get() : "";
 }
 
 /// The plug-in pastes its values into a connection string, in which quotes and backslashes escape.
@@ -140,7 +132,7 @@ class GoAuthTranslator {
   void parameter(std::string_view name, const std::string& text) {
     if (text.empty()) return;
     parameters_.append(parameters_.empty() ? "?" : "&").append(name);
-    parameters_.append("=").append(with_percents(text));
+    parameters_.append("=").append(percent_encoded(text));
   }
 
   bool checks(const std::string& backend, std::string_view check) const {
@@ -176,14 +168,14 @@ class GoAuthTranslator {
   void server() {
     const bool is_postgresql = own_ == "pg_";
     std::string url = is_postgresql ? "postgresql://" : "mysql://";
-    url += with_percents(part("user")) + ":";
-    url += with_percents(part("password")) + "@";
+    url += percent_encoded(part("user")) + ":";
+    url += percent_encoded(part("password")) + "@";
     const std::string host = part("host", "localhost");
-    url += host.find(':') == host.npos ? with_percents(host)
+    url += host.find(':') == host.npos ? percent_encoded(host)
            : host.starts_with('[')     ? host
                                        : "[" + host + "]";
-    url += ":" + with_percents(part("port", is_postgresql ? "5432" : "3306"));
-    url += "/" + with_percents(part("dbname"));
+    url += ":" + percent_encoded(part("port", is_postgresql ? "5432" : "3306"));
+    url += "/" + percent_encoded(part("dbname"));
     is_postgresql ? postgresql_parameters() : mysql_parameters();
     made_.keys.set("sql_url", quoted(url + parameters_), "go-auth's " + own_ + "*");
   }

@@ -367,6 +367,21 @@ def test_a_file_of_sqlite_can_be_replaced():
             quiet(node.user("ann"))
 
 
+@OWN
+def test_a_file_in_wal_mode_gets_no_files_of_the_node():
+    """They would lock out an application that runs as another user."""
+    with Sqlite("odd%20name") as database:
+        database.clear()
+        database.sql("PRAGMA journal_mode = WAL")
+        add_bob(database)
+        with Site(recipe("emqx", database)) as node:
+            node.user("bob")
+            equal(os.listdir(database.name), ["fleet.db"], "the files")
+            with contextlib.closing(sqlite3.connect(database.file)) as application:
+                application.executescript("DELETE FROM mqtt_user")  # only the log has that
+                node.refused(BAD_PASSWORD, "bob")
+
+
 if __name__ == "__main__":
     with SERVERS:
         sys.exit(main(globals()))
