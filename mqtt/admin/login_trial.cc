@@ -6,6 +6,7 @@
 #include "mqtt/auth/admission.h"
 #include "mqtt/auth/bans.h"
 #include "mqtt/auth/explain.h"
+#include "mqtt/auth/login_dialect.h"
 #include "mqtt/auth/lookup_verdict.h"
 #include "mqtt/auth/placeholders.h"
 
@@ -37,11 +38,17 @@ class LoginWalk {
 
   LoginTrial run(const TestLogin& test, const std::vector<config::Listener>& listeners,
                  std::uint64_t now_ms) && {
+    const auto named = std::ranges::find(listeners, test.port, &config::Listener::port);
+    if (test.port != 0 && named == listeners.end()) {
+      step("listener", false, "no [[listener]] has this port");
+      return std::move(trial_);
+    }
+    const config::Listener listener = test.port != 0 ? *named : config::Listener{};
     const bool is_in =
         (test.by.empty()
-             ? log_in()
+             ? log_in(listener)
              : take(auth::supposed_identity(users_, listeners, test.name, test.by, test.port))) &&
-        enter(listeners, test.port);
+        (test.port == 0 || enter(listener));
     if (is_in && read_rights() && may_connect(now_ms)) tell_rights();
     return std::move(trial_);
   }
@@ -59,19 +66,24 @@ class LoginWalk {
         identity ? "it logs in " + auth::login_words(users_, *who_) : identity.error().message);
   }
 
-  bool enter(const std::vector<config::Listener>& listeners, std::uint64_t port) {
-    if (port == 0) return true;
-    const auto found = std::ranges::find(listeners, port, &config::Listener::port);
-    if (found == listeners.end()) return step("listener", false, "no [[listener]] has this port");
-    if (!auth::with_names(found->mount_point, who_->user, connect_.client_id))
-      return step("listener", false, "the user name or client id cannot stand in its mount point");
-    who_ = auth::with_listener_role(who_, found->default_role);
-    return found->tenant.empty() || found->tenant == who_->tenant ||
-           step("listener", false, "the listener is for another tenant");
+  bool enter(const config::Listener& listener) {
+    if (!listener.tenant.empty() && listener.tenant != who_->tenant)
+      return step("listener", false, "the listener is for another tenant");
+    who_ = auth::with_listener_role(who_, listener.default_role);
+    if (listener.mount_point.empty()) return true;
+    const auto mount = auth::mount_point_for(listener.mount_point, who_->user, connect_.client_id);
+    return step("listener", mount.has_value(),
+                mount ? "it puts " + config::quoted(*mount) + " before the client's topics; " +
+                            "rights apply to the whole topic"
+                      : "the user name or client id cannot stand in its mount point");
   }
 
-  bool log_in() {
+  bool log_in(const config::Listener& listener) {
     using Outcome = auth::Admission::Outcome;
+    if (listener.user_from != config::UserFrom::connect)
+      return step("listener", false, "it takes the user from a certificate or key; see --by");
+    origin_.anonymous = listener.anonymous;
+    auth::LoginDialect{.cuts_user_names = listener.cut_user_names}.translate(connect_, origin_);
     if (users_.has_login_service())
       step("service", true,
            "a real login asks http_url first; this supposes that it answers ignore");
@@ -80,6 +92,11 @@ class LoginWalk {
     if (admission.outcome == Outcome::check_token)
       return step("password", false, "it is a JSON Web Token, which this command does not check");
     who_ = admission.identity;
+    if (listener.anonymous == config::Anonymous::always ||
+        listener.anonymous == config::Anonymous::unrestricted)
+      return step("user", who_ != nullptr, "this listener ignores names and passwords");
+    if (!connect_.user_name)
+      return step("user", who_ != nullptr, "the listener cuts off the whole name");
     if (who_ && who_->user.empty())
       return step("user", true, "no passwords are set up, so it is anonymous; see --by");
     const auth::Claims named = auth::claims_of_login(*connect_.user_name);
@@ -157,8 +174,10 @@ class LoginWalk {
     if (auth::is_address_banned(table, origin_.address, now_ms) ||
         auth::is_client_banned(table, who_->tenant, who_->user, connect_.client_id, now_ms))
       why = "it is banned";
-    return step("access", why == nullptr,
-                why != nullptr ? why : "it connects as " + who_->tenant + "/" + who_->user);
+    if (why != nullptr) return step("access", false, why);
+    const std::string name = who_->tenant + "/" + who_->user;
+    return step("access", true,
+                who_->user.empty() ? "it connects anonymously" : "it connects as " + name);
   }
 
   void tell_rights() {

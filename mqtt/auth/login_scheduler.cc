@@ -178,7 +178,7 @@ std::optional<Login> LoginScheduler::next_lookup(std::uint64_t now_ms) {
 
 void LoginScheduler::looked_up(Login login, LookupResultRef found, std::uint64_t now_ms) {
   login.found = found;
-  is_database_failing_ = !found->is_answered();
+  if (tries_password(login)) is_database_failing_ = !found->is_answered();
   if (!found->is_answered()) return answer(login, LoginResult::unavailable);
   if (!tries_password(login)) return answer(login, LoginResult::yes);
   login.lookup = nullptr;

@@ -123,7 +123,7 @@ class LoginScheduler {
   LoginQueue refreshes_;     // at most one for each connection
   std::uint64_t turns_ = 0;  // of those two
   std::uint64_t delayed_refreshes_ = 0;
-  bool is_database_failing_ = false;   // by the last lookup
+  bool is_database_failing_ = false;   // by the last lookup of a password
   std::optional<PasswordHash> decoy_;  // the last hash from the database
   std::vector<Answer> answers_;
   std::uint64_t remembered_ = 0;

@@ -217,10 +217,17 @@ LookupResult DatabaseReader::read(const Lookup& lookup, Run run) {
   result.claims.user = lookup.user_name;
   RowRules rules(result.notes);
   const bool goes_on = !lookup.logs_in || read_user(lookup, run, rules, result);
-  // A failure of the next query must not hide that a connected client has lost its login.
-  const bool is_revoked = lookup.is_refresh && (result.outcome == LookupResult::no_user ||
-                                                result.hash_digest != lookup.hash_digest);
-  if (goes_on && !is_revoked) read_rights(lookup, run, rules, result);
+  // A failure of the next query must not hide that a connected client has lost its login. After a
+  // change of its password, the rights are still needed for its will.
+  const bool is_gone = lookup.is_refresh && result.outcome == LookupResult::no_user;
+  const bool has_new_hash =
+      goes_on && lookup.is_refresh && result.hash_digest != lookup.hash_digest;
+  if (goes_on && !is_gone) read_rights(lookup, run, rules, result);
+  if (has_new_hash && !result.is_answered()) {
+    result.outcome = LookupResult::found;
+    result.claims.rules = std::make_shared<const GivenRules>();
+    return result;
+  }
   // The values of a connected client have fitted before, and MySQL takes any bytes.
   if (result.outcome == LookupResult::rejected &&
       (lookup.is_refresh || lookup.database->kind == Database::mysql))

@@ -41,12 +41,15 @@ ConnectVerdict verdict_on_lookup(const Directory& directory, const Identity* kno
   if (!found.has_valid_rights) return revoked("one of its rows of rights is invalid");
   const IdentityRef of_row = lookup.logs_in ? directory.identify(found.claims) : nullptr;
   if (lookup.logs_in) {
-    if (!of_row) return refused("the tenant or user of its row is not a valid name");
+    if (!of_row) return revoked("the tenant or user of its row is not a valid name");
     if (directory.hides_row(of_row->tenant, of_row->user))
       return refused("its row has the name of a user of the files, or of a stored user");
-    if (known != nullptr && (known->tenant != of_row->tenant || known->user != of_row->user ||
-                             lookup.hash_digest != found.hash_digest))
-      return refused("the user has changed");
+    if (known != nullptr && (known->tenant != of_row->tenant || known->user != of_row->user))
+      return revoked("the user has changed");
+    if (known != nullptr && lookup.hash_digest != found.hash_digest) {
+      return {ReasonCode::not_authorized, with_lookup(*known, lookup, found.claims.rules),
+              "the user has changed"};
+    }
   }
   lookup.hash_digest = found.hash_digest;
   return {ReasonCode::success,

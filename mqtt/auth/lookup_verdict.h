@@ -18,9 +18,9 @@ Lookup lookup_of_rights(const Directory& directory, const Identity& who, std::st
                         std::string address);
 
 /// `known` is the client's present identity; it is null for a login by the database. On success,
-/// the verdict's identity has `lookup`, and the rules of the rows. A refusal has an identity if the
-/// client has lost its rights, so that its will is not published. A temporary refusal means that
-/// nothing is known.
+/// the verdict's identity has `lookup`, and the rules of the rows. The refusal of a connected
+/// client has an identity with the rights that remain, which decide about its will. A temporary
+/// refusal means that nothing is known.
 ConnectVerdict verdict_on_lookup(const Directory& directory, const Identity* known, Lookup lookup,
                                  const LookupResult& found);
 

@@ -5,8 +5,10 @@
 #include <algorithm>
 
 #include "config/filters.h"
+#include "config/listener_topics.h"
 #include "mqtt/auth/filters.h"
 #include "mqtt/auth/placeholders.h"
+#include "mqtt/codec/utf8.h"
 #include "mqtt/topic/streams.h"
 
 namespace skald::auth {
@@ -122,6 +124,13 @@ std::optional<std::string> with_names(std::string_view text, std::string_view us
                                       std::string_view client_id) {
   std::size_t bad_at = 0;
   return substituted(text, Dialect::emqx, user, client_id, bad_at);
+}
+
+std::optional<std::string> mount_point_for(std::string_view pattern, std::string_view user,
+                                           std::string_view client_id) {
+  auto text = with_names(pattern, user, client_id);
+  if (text && (text->size() > config::kMaxMountPointBytes || !codec::is_utf8(*text))) text.reset();
+  return text;
 }
 
 bool has_unknown_placeholder(std::string_view text) {

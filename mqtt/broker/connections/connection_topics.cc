@@ -9,7 +9,6 @@
 #include "mqtt/auth/placeholders.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/connections/connections.h"
-#include "mqtt/codec/utf8.h"
 #include "mqtt/topic/streams.h"
 
 namespace skald::broker {
@@ -32,9 +31,8 @@ std::optional<std::string> filter_for(const Connection& client, std::string_view
 /// Returns false if it has refused the client.
 bool Connection::take_mount_point() {
   if (peer_.listener == nullptr || peer_.listener->mount_point.empty()) return true;
-  auto mount_point = auth::with_names(peer_.listener->mount_point, identity()->user, client_id());
-  if (mount_point && mount_point->size() <= config::kMaxMountPointBytes &&
-      codec::is_utf8(*mount_point)) {
+  if (auto mount_point =
+          auth::mount_point_for(peer_.listener->mount_point, identity()->user, client_id())) {
     session_.mount(std::move(*mount_point));
     return true;
   }
