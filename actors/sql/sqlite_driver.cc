@@ -38,6 +38,7 @@ class SqliteDriver final : public Driver {
     // While we hold a shared lock, nobody can remove the log, or change the journal mode.
     sqlite3_file* raw = nullptr;
     sqlite3_file_control(file_.get(), "main", SQLITE_FCNTL_FILE_POINTER, &raw);
+    if (raw->pMethods == nullptr) return {SqlRows::connection, path_ + ": it is not a file"};
     for (int status; (status = raw->pMethods->xLock(raw, SQLITE_LOCK_SHARED)) != SQLITE_OK;) {
       if (status != SQLITE_BUSY) return {SqlRows::statement, sqlite3_errstr(status)};
       if (deadline_.left_ms() == 0) return {SqlRows::statement, kTimedOut};

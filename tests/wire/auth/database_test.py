@@ -382,6 +382,12 @@ def test_a_file_in_wal_mode_gets_no_files_of_the_node():
                 node.refused(BAD_PASSWORD, "bob")
 
 
+@OWN
+def test_a_database_of_sqlite_in_memory_is_an_error():
+    with Site(recipe("emqx", fresh(Sqlite), sql_url="sqlite://:memory:")) as node:
+        node.wait_for_log(":memory:: it is not a file")
+
+
 if __name__ == "__main__":
     with SERVERS:
         sys.exit(main(globals()))
