@@ -4,6 +4,8 @@
 // read-only folder, and elsewhere it locks out an application that runs as another user. So while
 // the application has the file closed, we read it as immutable (sqlite.org/wal.html, section 5).
 #include <sqlite3.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <filesystem>
 
@@ -34,7 +36,11 @@ class SqliteDriver final : public Driver {
   static constexpr int kPauseMs = 2;  // between two tries, while a writer is in the way
 
   SqlRows lock_and_read(const std::string& sql, const std::vector<std::string>& values) {
-    if (!open("readonly_shm=1")) return cannot_open();
+    // Only the owner may rebuild `-shm` after a crash of the application. Root acts as the owner.
+    struct stat about {};
+    const bool is_owner =
+        geteuid() == 0 || (stat(path_.c_str(), &about) == 0 && about.st_uid == geteuid());
+    if (!open(is_owner ? "readonly_shm=0" : "readonly_shm=1")) return cannot_open();
     // While we hold a shared lock, nobody can remove the log, or change the journal mode.
     sqlite3_file* raw = nullptr;
     sqlite3_file_control(file_.get(), "main", SQLITE_FCNTL_FILE_POINTER, &raw);
@@ -48,7 +54,9 @@ class SqliteDriver final : public Driver {
     char version = 0;
     raw->pMethods->xRead(raw, &version, 1, kReadVersionAt);
     const std::string name = sqlite3_db_filename(file_.get(), "main");
-    if (version == kWalMode && !has_log(name)) {
+    if (version != kWalMode) {  // keep the lock between the steps of a statement
+      sqlite3_exec(file_.get(), "PRAGMA locking_mode = EXCLUSIVE", nullptr, nullptr, nullptr);
+    } else if (!has_log(name)) {
       File locked = std::move(file_);
       if (!open("immutable=1")) return cannot_open();
       SqlRows rows = read(sql, values);
