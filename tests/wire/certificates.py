@@ -3,6 +3,7 @@ import os
 import subprocess
 import time
 
+from tests.wire.clocks import wrong_clock
 from tests.wire.harness import have
 from tools.testbed import write_file
 
@@ -29,9 +30,9 @@ class Authority:
         return os.path.join(self.place, name)
 
     def run(self, *arguments, ahead=0):
-        clock = (have("faketime"), "-f", f"{ahead:+}") if ahead else ()
-        subprocess.run([*clock, have("openssl"), *arguments], check=True, capture_output=True,
-                       timeout=60)
+        clock = wrong_clock(f"{ahead:+}") if ahead else {}
+        subprocess.run([have("openssl"), *arguments], check=True, capture_output=True, timeout=60,
+                       env={**os.environ, **clock})
 
     def sign(self, name, alternative="DNS:localhost,IP:127.0.0.1", days=365, file=None,
              new_key=KEY, ahead=0):

@@ -1,8 +1,9 @@
 """Wrong clocks for nodes."""
+import glob
 import os
 import subprocess
 
-from tests.wire.harness import have, preloaded
+from tests.wire.harness import Skip, have, preloaded
 from tools.testbed import Node, write_file
 
 SHIM = r"""
@@ -53,8 +54,12 @@ class WallClock:
 
 
 def wrong_clock(by):
-    """The variables that faketime sets for its programs. Without `-m`, a thread of a node may read
-    the true time while another one reads faketime's settings."""
-    printed = subprocess.check_output([have("faketime"), "-m", "-f", by, "env"], text=True)
-    return {name: value for name, value in (line.split("=", 1) for line in printed.splitlines())
-            if name.startswith("FAKETIME") or name == "LD_PRELOAD"}
+    """The variables that shift the clock of a program by libfaketime, such as by "+1h".
+
+    The `faketime` command is of no use here. It fails if a killed program with the same pid has
+    left its semaphore behind, while the library goes on. The library is the one for threads; with
+    the other, a thread of a node may read the true time while another one reads the settings."""
+    found = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
+    if not found:
+        raise Skip("faketime is not installed")
+    return {"LD_PRELOAD": found[0], "FAKETIME": by}

@@ -29,7 +29,6 @@ class Plant:
                       "FAKETIME_NO_CACHE": "1", "FAKETIME_DONT_FAKE_MONOTONIC": "1",
                       "NO_FAKE_STAT": "1"}
         del self.clock["FAKETIME"]
-        self.clock.pop("FAKETIME_SHARED", None)
         self.day, self.logins = 0, 0
         self.set_clock(0)
 
