@@ -16,10 +16,10 @@ from tests.wire.auth.database_storm import add_devices, storm
 from tests.wire.auth.databases import SERVERS, Mariadb, Postgresql, Sqlite, fresh, insert, recipe
 from tests.wire.auth.guarded import Guarded, gets, sends, subscribes, user
 from tests.wire.certificates import Authority
-from tests.wire.harness import OWN, Skip, main, memory, slow
+from tests.wire.harness import OWN, Skip, folder, have, main, memory, slow
 from tests.wire.messages import quiet
-from tools.testbed import ask, check, ctl, equal, run, until, write_file
-from tools.testbed.packets import BAD_PASSWORD, NOT_AUTHORIZED
+from tools.testbed import Configured, Node, ask, check, ctl, equal, run, until, write_file
+from tools.testbed.packets import BAD_PASSWORD, NOT_AUTHORIZED, connect
 
 SERVER_KINDS = (Postgresql, Mariadb)
 ALL_KINDS = (*SERVER_KINDS, Sqlite)
@@ -380,6 +380,34 @@ def test_a_file_in_wal_mode_gets_no_files_of_the_node():
             with contextlib.closing(sqlite3.connect(database.file)) as application:
                 application.executescript("DELETE FROM mqtt_user")  # only the log has that
                 node.refused(BAD_PASSWORD, "bob")
+
+
+@OWN
+def test_a_node_of_another_user_follows_the_journal_mode():
+    """As under systemd: it may read the application's files, and create none beside them."""
+    if os.geteuid() != 0:
+        raise Skip("only root can start a node as another user")
+    as_nobody = (have("setpriv"), "--reuid=65534", "--regid=65534", "--clear-groups")
+    with Sqlite() as database, folder() as place:
+        database.clear()
+        add_bob(database)
+        program = shutil.copy(Node.program, place)
+        os.chown(place, 65534, 65534)
+        os.chmod(database.name, 0o755)
+        config = "[[listener]]\nport = 0\n" + recipe("emqx", database)
+        with Configured(config, place=place, program=program, wrapper=as_nobody) as node:
+            def answer(name):
+                one = node.socket()
+                one.send(connect("", 5, user_name=name, password="sesame"))
+                return one.next().reason
+            name = "bob"
+            for mode in ("WAL", "DELETE", "WAL", "TRUNCATE"):
+                with contextlib.closing(sqlite3.connect(database.file)) as application:
+                    application.executescript(f"PRAGMA journal_mode = {mode};"
+                                              "UPDATE mqtt_user SET username = username || '2'")
+                    equal((answer(name), answer(name + "2")), (BAD_PASSWORD, 0), f"{mode}, open")
+                name += "2"
+                equal(answer(name), 0, f"{mode}, closed")
 
 
 @OWN
