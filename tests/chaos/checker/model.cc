@@ -36,11 +36,12 @@ void Model::collect_silences() {
   silences = options.silences;
   for (const Standstill& one : standstills) silences.push_back({one.from, end(one.until)});
   for (const Event& e : history.events) {
-    if (e.kind == Kind::kApart) silences.push_back({.from_us = e.time_us});
-    if (e.kind == Kind::kJoined && !silences.empty() && silences.back().until_us == kForever) {
-      silences.back().until_us = end(e.time_us);
+    if (e.kind == Kind::kApart) partitions.push_back({.from_us = e.time_us});
+    if (e.kind == Kind::kJoined && !partitions.empty() && partitions.back().until_us == kForever) {
+      partitions.back().until_us = e.time_us;
     }
   }
+  for (const Silence& one : partitions) silences.push_back({one.from_us, end(one.until_us)});
 }
 
 void Model::collect_connections() {

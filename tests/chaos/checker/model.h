@@ -125,7 +125,8 @@ class Model {
   std::vector<Delivery> deliveries;         // without the repeats of retained values
   std::vector<BrokerEvent> broker;
   std::vector<Standstill> standstills;
-  std::vector<Silence> silences;  // from both the options and the history
+  std::vector<Silence> partitions;  // from `apart` to `joined`; slow and lossy links count, too
+  std::vector<Silence> silences;    // from both the options and the history
   std::vector<std::pair<std::uint32_t, std::uint32_t>> named_drops;  // (message, session), sorted
   std::uint64_t global_drops = 0;
   /// Indexed by event. True for a delivery that a correct client would hand to its application as a

@@ -106,6 +106,11 @@ class Wills {
     const std::uint32_t granted = model_.event(info.connack).number;
     const std::uint32_t expiry = granted != kNone ? granted : c.expiry_s;
     const std::uint64_t delay = std::uint64_t{std::min(c.will_delay_s, expiry)} * kSecond;
+    // The delay runs from when the range's leader hears of the close. A bad link holds that up.
+    for (const Silence& one : model_.partitions) {
+      if (delay > 0 && one.from_us <= close && close <= one.until_us && one.until_us != kForever)
+        high = std::max(high, one.until_us);
+    }
     v.earliest = plus(low, delay);
     v.due = plus(plus(high, delay), model_.options.eps_us);
     v.expect = Expect::kMust;
