@@ -86,13 +86,12 @@ const char* const kStillAtClose = R"(
 100 close c=3
 3600 awake n=1
 )";
-/// The connection ends while the links between nodes are bad, or when they have just recovered.
-std::string apart_until(const std::string& joined) {
-  const std::string close = "100 close c=3\n", end = joined + " joined\n";
-  return "10 connect c=3 id=w exp=600 will=9 wt=a/w wq=1 wr=0 wd=2 n=1\n11 connack c=3\n90 "
-         "apart\n" +
-         (std::stoi(joined) < 100 ? end + close : close + end);
-}
+/// The links between nodes turn bad while a client with a delayed will is connected.
+const std::string kApart = R"(
+10 connect c=3 id=w exp=600 will=9 wt=a/w wq=1 wr=0 wd=2 n=1
+11 connack c=3
+90 apart
+)";
 const char* const kBack = R"(
 3601 connect c=4 id=w exp=600 n=1
 3700 connack c=4 sp=1
@@ -370,11 +369,13 @@ const std::vector<Case> kSilenceCases = {
      setup((std::string(kStillAtClose) + kBack).c_str())},
     {"its node wakes up and says nothing", "I8", setup(kStillAtClose)},
     {"the client is back when the links have just recovered", "",
-     setup((apart_until("3600") + kBack).c_str())},
-    {"the links recover, and the will never comes", "I8", setup(apart_until("3600").c_str())},
+     setup((kApart + "100 close c=3\n3600 joined" + kBack).c_str())},
+    {"the links recover, and the will never comes", "I8",
+     setup((kApart + "100 close c=3\n3600 joined\n").c_str())},
     {"the client is back a whole delay after they have recovered", "I8",
-     setup((apart_until("500") + kBack).c_str())},
-    {"they have recovered before the close", "I8", setup((apart_until("95") + kBack).c_str())},
+     setup((kApart + "100 close c=3\n500 joined" + kBack).c_str())},
+    {"they have recovered before the close", "I8",
+     setup((kApart + "95 joined\n100 close c=3" + kBack).c_str())},
     {"QoS 0 to a kept session, late because its node was silent",
      "",
      setup(kLateQos0),
