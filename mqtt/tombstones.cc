@@ -8,18 +8,31 @@ constexpr Format kTombstone{1, "tombstone"};
 
 bool Tombstones::outdates(std::string_view key, std::uint64_t number) const {
   const auto found = highest_.find(key);
-  return found != highest_.end() && number <= found->second;
+  return found != highest_.end() && number <= found->second.number;
 }
 
-void Tombstones::add(const std::string& key, std::uint64_t number,
-                     const range::Boundary& boundary) {
+void Tombstones::add(const std::string& key, std::uint64_t number, const range::Boundary& boundary,
+                     std::uint64_t until_ms) {
   if (outdates(key, number) || !boundary.contains(key)) return;
-  set(key, number);
+  set(key, {number, until_ms});
   changed_.insert(key);
   while (highest_.size() > kMax || bytes_ > kBytesMax) {
-    const std::string oldest = by_number_.begin()->second;
+    const std::string oldest = std::get<std::string>(*by_age_.begin());
     forget(oldest);
     changed_.insert(oldest);
+  }
+}
+
+void Tombstones::expire(std::uint64_t now_ms) {
+  for (std::size_t left = kExpiredAtOnce; left > 0 && !by_age_.empty(); --left) {
+    const auto [until_ms, number, key] = *by_age_.begin();
+    if (until_ms > now_ms) return;
+    if (until_ms == 0) {
+      set(key, {number, now_ms + kKeepMs});
+    } else {
+      forget(key);
+    }
+    changed_.insert(key);
   }
 }
 
@@ -30,35 +43,36 @@ void Tombstones::take_writes(std::vector<range::Write>& writes) {
       writes.push_back({range::Write::Kind::erase, key, {}});
       continue;
     }
-    writes.push_back({range::Write::Kind::put, key, kTombstone.encode(kNoLevel, found->second)});
+    const std::uint32_t level = found->second.until_ms == 0 ? 3 : 4;
+    writes.push_back({range::Write::Kind::put, key, kTombstone.encode(level, found->second)});
   }
 }
 
-void Tombstones::set(const std::string& key, std::uint64_t number) {
+void Tombstones::set(const std::string& key, Tombstone tombstone) {
   forget(key);
-  highest_.emplace(key, number);
+  highest_.emplace(key, tombstone);
   bytes_ += key.size();
-  by_number_.emplace(number, key);
+  by_age_.emplace(tombstone.until_ms, tombstone.number, key);
 }
 
 void Tombstones::forget(const std::string& key) {
   const auto found = highest_.find(key);
   if (found == highest_.end()) return;
   bytes_ -= key.size();
-  by_number_.erase({found->second, key});
+  by_age_.erase({found->second.until_ms, found->second.number, key});
   highest_.erase(found);
 }
 
 void Tombstones::boundary_changed(const range::Boundary& boundary) {
-  for (const auto& [key, number] : std::map(highest_)) {
+  for (const auto& [key, tombstone] : std::map(highest_)) {
     if (!boundary.contains(key)) forget(key);
   }
 }
 
 Status Tombstones::load(const range::Record& record) {
-  std::uint64_t number = 0;
-  if (Status read = kTombstone.read(record.value, number); !read) return read;
-  set(std::string(record.key), number);
+  Tombstone tombstone;
+  if (Status read = kTombstone.read(record.value, tombstone); !read) return read;
+  set(std::string(record.key), tombstone);
   return {};
 }
 

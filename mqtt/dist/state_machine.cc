@@ -67,6 +67,7 @@ StateMachine::Applied StateMachine::change_routes(const range::ApplyContext& con
   for (const RouteChange& change : command.changes) {
     applied.reply.results.push_back(change_route(context, change, applied.writes));
   }
+  if (context.level >= 4) tombstones_.expire(context.stamp_us / 1000);
   tombstones_.take_writes(applied.writes);
   return applied;
 }
@@ -85,7 +86,11 @@ RouteResult StateMachine::change_route(const range::ApplyContext& context,
   const std::uint64_t number = incarnation_of(route.receiver);
   if (present && incarnation_of(*present) > number) return RouteResult::newer_present;
   if (change.kind == RouteChange::Kind::remove) {
-    if (change.leaves_tombstone) tombstones_.add(tombstone_prefix() + key, number, boundary_);
+    if (change.leaves_tombstone) {
+      const std::uint64_t until_ms = context.stamp_us / 1000 + mqtt::Tombstones::kKeepMs;
+      tombstones_.add(tombstone_prefix() + key, number, boundary_,
+                      context.level >= 4 ? until_ms : 0);
+    }
     if (!present) return RouteResult::unchanged;
     table_.remove(route, key);
     writes.push_back({range::Write::Kind::erase, std::move(key), {}});

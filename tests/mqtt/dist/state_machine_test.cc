@@ -2,6 +2,7 @@
 #include "mqtt/dist/state_machine.h"
 
 #include <boost/test/unit_test.hpp>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -57,6 +58,36 @@ BOOST_AUTO_TEST_CASE(a_tombstone_refuses_a_late_add_also_after_a_restart) {
   machine.rebuild_finish();
   BOOST_CHECK(add(machine, inbox(5)) == RouteResult::newer_present);
   BOOST_CHECK(add(machine, inbox(6)) == RouteResult::done);
+}
+
+BOOST_AUTO_TEST_CASE(tombstones_expire_at_level_4_also_older_ones_and_after_a_restart) {
+  constexpr std::uint64_t kKeepMs = mqtt::Tombstones::kKeepMs;
+  StateMachine machine;
+  std::map<std::string, std::string> stored;
+  const auto apply = [&](std::uint32_t level, std::uint64_t now_ms, ChangeRoutes changes) {
+    range::ApplyContext context = context_of(epoch(1));
+    context.level = level;
+    context.stamp_us = now_ms * 1000;
+    for (const range::Write& write : machine.apply(context, changes).writes) {
+      stored[write.key] = write.value;
+      if (write.kind == range::Write::Kind::erase) stored.erase(write.key);
+    }
+    std::vector<range::Record> records;
+    for (const auto& [key, value] : stored) records.push_back({key, value});
+    machine.rebuild_start();
+    BOOST_REQUIRE(machine.rebuild_chunk(records).ok());
+    machine.rebuild_finish();
+    return stored.size();
+  };
+  const auto removal = [](const Route& route) {
+    return ChangeRoutes{
+        {{.kind = RouteChange::Kind::remove, .route = route, .leaves_tombstone = true}}};
+  };
+  BOOST_TEST(apply(3, 1, removal(inbox(5))) == 1U);
+  BOOST_TEST(apply(3, 2 * kKeepMs, {}) == 1U);
+  BOOST_TEST(apply(4, 3 * kKeepMs, removal(queue_route(5))) == 2U);
+  BOOST_TEST(apply(4, 4 * kKeepMs - 1, {{{RouteChange::Kind::add, queue_route(5)}}}) == 2U);
+  BOOST_TEST(apply(4, 4 * kKeepMs, {}) == 0U);
 }
 
 BOOST_AUTO_TEST_CASE(tombstones_with_long_keys_are_bounded_in_bytes) {
