@@ -6,13 +6,14 @@ import os
 import pathlib
 import random
 import re
+import shutil
 import subprocess
 import time
 import urllib.request
 
 from tests.wire.auth.guarded import user
 from tests.wire.certificates import Authority
-from tests.wire.clocks import WallClock
+from tests.wire.clocks import WallClock, wrong_clock
 from tests.wire.harness import MB, Skip
 from tests.wire.listeners.transports import TlsClient, tls_listener
 from tests.wire.storage.small_disk import SmallDisk
@@ -83,6 +84,7 @@ class Machines(contextlib.ExitStack):
                 self.network.around(host).set(round_trip_ms=300, rate_kbit=64, loss=0.01)
             self.cluster = HostedCluster(self.network, count=len(NODES), loops=2, tls=True)
             self.nodes, self.folder = self.cluster.nodes, stack.enter_context(self.cluster.folder)
+            self.issue_old_certificates()
             self.authority = Authority(self.folder)
             self.write_files(definitions)
             self.groups, self.clocks = [], []
@@ -98,6 +100,14 @@ class Machines(contextlib.ExitStack):
             self.cluster.wait_until_ready()
             until(lambda: self.ctl("streams").count("plant") == 2, "the streams exist")
             self.push(stack.pop_all())
+
+    def issue_old_certificates(self):
+        """As those of a cluster that has run for months. A node whose clock precedes them opens no
+        links (docs/guides/clocks.md), so a step back would last into the next fault as a second."""
+        shutil.rmtree(self.cluster.certificates)
+        subprocess.run([self.program, "cert", "--dir", self.cluster.certificates, "--env", "Test",
+                        *(config.name for config in self.cluster.configs)],
+                       env={**os.environ, **wrong_clock("-90d")}, capture_output=True, check=True)
 
     def write_files(self, definitions):
         entry = user("TENANT/u")
