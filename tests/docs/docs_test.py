@@ -26,7 +26,7 @@ PRACTICE_NODE = "docs/guides/first-client.md#start-a-practice-node"
 # Each of these lists continues first-cluster.md on a cluster of its own.
 ON_A_CLUSTER = {
     "newcomer": ["queues", "sinks", "backup"],
-    "operator": ["settings", "machines", "maintenance", "upgrades", "replace-nodes"],
+    "operator": ["settings", "maintenance", "upgrades", "replace-nodes"],
     "disaster": ["damage", "recovery"],
 }
 DATA = {"json", "yaml", "sql", "csv"}  # languages of blocks that hold no command
