@@ -27,7 +27,7 @@ PRACTICE_NODE = "docs/guides/first-client.md#start-a-practice-node"
 ON_A_CLUSTER = {
     "newcomer": ["queues", "sinks", "backup"],
     "operator": ["settings", "maintenance", "upgrades", "replace-nodes"],
-    "disaster": ["damage", "recovery"],
+    "disaster": ["recovery"],
 }
 DATA = {"json", "yaml", "sql", "csv"}  # languages of blocks that hold no command
 
