@@ -114,7 +114,7 @@ def clickhouse(store):
 
 
 def timescaledb(store):
-    hypertable, new_key = shown("timescaledb", "sql")
+    (hypertable,) = shown("timescaledb", "sql")
     with Sinking(store) as node:
         burst(node, numbers(0, 100))
         node.until(delivered=100)
@@ -122,7 +122,8 @@ def timescaledb(store):
                   "ADD PRIMARY KEY (id)")  # the sink also takes this key
         burst(node, numbers(100, 200))
         node.until(delivered=200)
-        store.sql(new_key + hypertable)
+        store.sql("ALTER TABLE mqtt_messages DROP CONSTRAINT mqtt_messages_pkey, "
+                  "ADD PRIMARY KEY (id, time);" + hypertable)
         burst(node, numbers(200, 300))
         node.until(delivered=300, dead_letters=0)
         node.change(select="SELECT '1970-01-02' AS time FROM messages")
