@@ -30,7 +30,7 @@ constexpr KindInfo kKinds[] = {
    "a node",
    "The cluster survives fewer failures, because a damaged or outdated node may not rebuild yet.",
    "`skald ctl status` shows the scrubs of the other nodes.",
-   "Start any node that is down, or replace a dying disk; docs/guides/damage.md has each case."},
+   "Start any node that is down, or replace a dying disk; docs/guides/recovery.md has each case."},
   {Kind::data_set_aside, "data_set_aside", Severity::warning, lasting(0),
    "a node",
    "Outdated data takes room on the disk, and the node cannot set any more aside.",

@@ -1,5 +1,5 @@
-"""The daily questions of docs/guides/support.md, each answered in a real browser with at most three
-clicks of the mouse."""
+"""The daily questions of docs/guides/troubleshooting.md, each answered in a real browser with at
+most three clicks of the mouse."""
 from tests.wire.admin.chromium import Chromium
 from tests.wire.admin.page_steps import HOSTILE, click, keep, log_in, shows
 from tests.wire.admin.served import Served, refuse, with_client_certificates

@@ -1,5 +1,5 @@
-"""A cluster heals a damaged node, and loses nothing (docs/guides/damage.md). `tools/chaos --faults
-damages` does the same at random places."""
+"""A cluster heals a damaged node, and loses nothing (docs/guides/recovery.md). `tools/chaos
+--faults damages` does the same at random places."""
 import os
 import pathlib
 import sys

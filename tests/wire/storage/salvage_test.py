@@ -1,4 +1,4 @@
-"""`skald salvage` of a single node (docs/guides/damage.md). ROUNDS, MEGABYTES and SEED in the
+"""`skald salvage` of a single node (docs/guides/recovery.md). ROUNDS, MEGABYTES and SEED in the
 environment make a campaign of the random cases."""
 import collections
 import hashlib
