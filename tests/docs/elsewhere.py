@@ -53,6 +53,8 @@ TESTED_BY = [
 # Another test reads the first block of this language from the page, and runs it. For
 # mosquitto.md it uses its own paths, and stands in for `systemctl`.
 READ_BY = {
+    ("docs/guides/applications.md", "html"): "tests/wire/clients/guide_test.py",
+    ("docs/guides/applications.md", "go"): "tests/wire/clients/guide_test.py",
     ("docs/guides/mosquitto.md", "sh"): "tests/wire/migration/import_database_test.py",
     ("docs/guides/proxies.md", "haproxy"): "tests/wire/listeners/proxies_test.py",
     ("docs/guides/proxies.md", "nginx"): "tests/wire/listeners/proxies_test.py",
@@ -72,7 +74,7 @@ NOT_RUN = [
 
 RUNNABLE = re.compile(r"(skald|mosquitto_[ps]ub|openssl|curl|node|python3|sudo -u postgres psql"
                       r"|cd|cat|tee|sed|sort|grep|echo|mv|rm|kill|export|for|until|\(sleep"
-                      r"|age-keygen|rclone|protoc"
+                      r"|age-keygen|rclone|protoc|mosquitto_rr"
                       r"|build/skald|start|stop|ready|\./dev (run|build))\b|\w+=")
 SYSTEM_PATH = re.compile(r"(?<![\w/])/(etc|var|usr|run)/")
 
