@@ -1,4 +1,4 @@
-// The user properties that tell who has published a message, and when (docs/guides/presence.md).
+// User properties that tell who has published a message, and when (docs/guides/applications.md).
 #pragma once
 
 #include <string>
