@@ -18,7 +18,7 @@ theme:
 plugins:
   - search:
       separator: '[\s\-,:!=\[\]()"`/_?]+|\.(?!\d)|&[lg]t;'
-      pipeline: [stemmer, stopWordFilter, trimmer]
+      pipeline: [stemmer, trimmer]  # lunr's stop words include "will", "not" and "all"
       fields: {title: {boost: 2}}
 
 markdown_extensions:
@@ -95,6 +95,7 @@ nav:
           - reference/metrics.md
           - reference/log.md
       - Behaviour:
+          - reference/mqtt.md
           - reference/clients.md
           - reference/limits.md
           - reference/waits.md

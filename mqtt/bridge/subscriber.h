@@ -1,5 +1,5 @@
 // The subscriptions of a bridge at one broker: which SUBSCRIBE packets a connection sends, and
-// which retained messages they ask for (docs/guides/bridges.md, "Retained messages").
+// which retained messages they ask for (docs/guides/bridges.md).
 //
 // Does no I/O. Each filter is sent in a separate SUBSCRIBE, so that a refusal affects only that
 // filter.

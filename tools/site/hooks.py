@@ -56,11 +56,16 @@ def on_page_markdown(markdown, page, **_):
 def on_post_build(config):
     """The theme's search ignores the length of a section, so a long table would match every
     question. This adds the term for lengths of BM25 (k1 = 1.2, b = 0.75) as a boost. It also takes
-    back the theme's preference for a page's introduction over its sections."""
+    back the theme's preference for a page's introduction over its sections, which is a factor of up
+    to 2.5. A heading relies on the title of its page, so each section is also found by that."""
     file = pathlib.Path(config.site_dir, "search/search_index.json")
     index = json.loads(file.read_text())
     usual = statistics.mean(len(one["text"]) for one in index["docs"])
+    titles = {one["location"]: one["title"] for one in index["docs"]}
+    index["config"]["fields"]["page"] = {"boost": 0.5}
     for one in index["docs"]:
+        page, _, section = one["location"].partition("#")
+        one["page"] = titles[page] if section else ""
         length = max(1, len(one["text"]) / usual)
-        one["boost"] = 2.2 / (1.3 + 0.9 * length) / (1 if "#" in one["location"] else 2)
+        one["boost"] = 2.2 / (1.3 + 0.9 * length) / (1 if section else 2.5)
     file.write_text(json.dumps(index))

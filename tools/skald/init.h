@@ -1,5 +1,5 @@
 // `skald init` writes a safe set-up for one node or several, and extends it later
-// (docs/guides/first-cluster.md, machines.md).
+// (docs/guides/first-cluster.md).
 #pragma once
 
 #include <CLI/CLI.hpp>

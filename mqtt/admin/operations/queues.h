@@ -19,7 +19,7 @@
 
 namespace skald::admin {
 
-/// Messages that a queue has dropped, by reason (docs/guides/queues.md).
+/// Messages that a queue has dropped, by reason (docs/reference/metrics.md).
 struct QueueDrops {
   std::uint64_t full = 0;
   std::uint64_t oldest = 0;

@@ -1,5 +1,5 @@
 // Where a message comes from, and the rules by which its room is judged. docs/guides/room.md has
-// the same table for users, and tests/mqtt/broker/matrix_test.cc a row for each origin.
+// the outcomes for users, and tests/mqtt/broker/matrix_test.cc a row for each origin.
 #pragma once
 
 #include <cstddef>
