@@ -188,13 +188,14 @@ std::string print_accounts(const Options& options) {
 }
 
 std::string account_reference() {
-  std::string out = "\n**`[[user]]`**\n\n| key | allowed | what it does |\n|---|---|---|\n";
+  std::string out = "\n### `[[user]]`\n\n| key | allowed | what it does |\n|---|---|---|\n";
   for (const UserRow& row : kUserRows) {
     out.append("| `").append(row.name).append("` | ").append(row.allowed).append(" | ");
     out.append(row.meaning).append(" |\n");
   }
   out +=
-      "\n**`[tenant.<name>]`**: `profile`, one of \"home\" (default), \"iot\", \"bifromq\", and\n\n"
+      "\n### `[tenant.<name>]`\n\n"
+      "`profile` is \"home\" (the default), \"iot\" or \"bifromq\", and gives these defaults.\n\n"
       "| key | home | iot | bifromq | | what it does |\n|---|---|---|---|---|---|\n";
   for (const TenantRow& row : tenant_rows()) {
     out.append("| `").append(row.name).append("` |");

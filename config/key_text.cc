@@ -95,7 +95,7 @@ std::string reference() {
   for (const Key& key : keys()) {
     if (key.section != section) {
       section = key.section;
-      out.append(out.empty() ? "" : "\n").append("**`" + title_of(section) + "`**\n\n");
+      out.append(out.empty() ? "" : "\n").append("### `" + title_of(section) + "`\n\n");
       out.append("| key | default | allowed | what it does |\n|---|---|---|---|\n");
     }
     out.append("| `").append(key.name).append("` | `").append(value_text(key, defaults, 0));
