@@ -80,7 +80,8 @@ RefusalRef DueMessages::judge_author(std::string_view tenant, const Author& auth
 queue::Outcome DueMessages::not_published(std::string_view tenant, const Refusal& why) {
   constexpr mqtt::TimeMs kWarnEveryMs = 10'000;
   const bool drops = why.kind == Refusal::Kind::final;
-  if (!drops)  // its queue reports a drop
+  // Its queue reports a drop, and the node reports its disk.
+  if (!drops && why.kind != Refusal::Kind::failure)
     loop_.workspace.symptoms.add(problem::Kind::limit_reached, tenant, why.why,
                                  "a delayed message is held for another try");
   if (mqtt::TimeMs& warn_ms = drops ? warn_of_drop_ms_ : warn_of_wait_ms_;

@@ -56,8 +56,9 @@ void Ingress::refuse(Publish& publish, Session* publisher, const RefusalRef& why
   // Some receivers may have a resent publish, so it gets no negative ack. Its client repeats it.
   if (publish.is_resent && publisher != nullptr && why->kind != Refusal::Kind::final) {
     std::get<DeferredAck>(publish.completion).ticket.reset();
-    Connection::of(*publisher)
-        .close(codec::ReasonCode::quota_exceeded, session::End::quota, why->why.c_str());
+    const session::End end =
+        why->kind == Refusal::Kind::passing ? session::End::quota : session::End::server_busy;
+    Connection::of(*publisher).close(codec::ReasonCode::quota_exceeded, end, why->why.c_str());
   }
   parts_.open.refuse(publish, PublishOutcome::refused(why));
 }

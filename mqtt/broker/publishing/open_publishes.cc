@@ -143,6 +143,8 @@ void OpenPublishes::tell_refusal(Connection& client, const DeferredAck& ack,
         "it has refused the client " + problem::shown(session.client_id()));
     loop_.node.client_log.refused(loop_.now_ms, EventKind::publish_timeout, session.tenant(),
                                   client, refused.why);
+  } else if (refused.kind == Refusal::Kind::failure) {
+    end = End::server_busy;  // the node reports its disk by itself
   } else if (outcome.reason == ReasonCode::quota_exceeded) {
     end = End::quota;
     loop_.stats.refused(EventKind::out_of_tenant_resource, session.tenant(), client, refused.why);

@@ -67,7 +67,8 @@ bool OperatorPublishes::step(std::uint64_t id, session::Session* stand_in) {
     if (outcome.refusal && outcome.refusal->kind == Refusal::Kind::timeout) {
       loop_.workspace.symptoms.add(problem::Kind::publishes_time_out, tenant, outcome.refusal->why,
                                    "it has refused the publish of an operator");
-    } else if (outcome.reason == ReasonCode::quota_exceeded) {
+    } else if (outcome.reason == ReasonCode::quota_exceeded &&
+               outcome.refusal->kind != Refusal::Kind::failure) {
       ++loop_.stats.of(tenant).refused_by_limits;
       loop_.workspace.symptoms.add(problem::Kind::limit_reached, tenant, outcome.refusal->why,
                                    "it has refused the publish of an operator");

@@ -57,7 +57,7 @@ Verdict PublishAdmission::judge(Publish& publish, Verdict::Step done) {
   Demand demand = find_receivers(publish);
   if (!publish.is_refusable()) return judge_parts(publish, demand);
   if (loop_.cannot_commit && publish.packet_id != 0)
-    return Verdict::refuse(refusal("the disk refuses writes"));
+    return Verdict::refuse(refusal_by_failed_disk());
   demand.retains = publish.retains;
   if (!demand.retains && demand.sessions + demand.queues == 0) {
     publish.grant.kind = Grant::Kind::admitted;  // a subscriber may come while it is held

@@ -38,6 +38,10 @@ RefusalRef refusal_by_share(std::string_view holder) {
   return refusal(std::string(holder) + " has used up its share of disk or memory");
 }
 
+RefusalRef refusal_by_failed_disk() {
+  return refusal("the disk refuses writes", Refusal::Kind::failure);
+}
+
 RefusalRef timeout_of(std::string_view holder) {
   return refusal("the publish has timed out: " + std::string(holder) +
                      " does not answer; its range has no leader, or a disk is slow",

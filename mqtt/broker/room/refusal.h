@@ -16,6 +16,7 @@ struct Refusal {
   enum class Kind : std::uint8_t {
     passing,  ///< nobody has the message, and it may be taken later
     timeout,  ///< passing, too; but a range has not answered, so some receivers may have it
+    failure,  ///< passing, too; but this node's disk is at fault, and not a limit
     final,    ///< it could not pass even with everything empty
   };
 
@@ -31,6 +32,7 @@ RefusalRef refusal_by(config::TenantKey limit, std::string_view tenant, bool is_
 /// A refusal by the holder's share of disk or memory. It always passes, because the size of a
 /// disk's budget changes with garbage and with the files of other programs.
 RefusalRef refusal_by_share(std::string_view holder);
+RefusalRef refusal_by_failed_disk();
 RefusalRef timeout_of(std::string_view holder);
 
 /// "the tenant red"; "the user ann"; "the session lamp"; "the queue jobs" and the like.

@@ -231,7 +231,7 @@ Verdict StorageAccounts::admit(const Demand& demand, Grant& grant, Receivers rec
     return {Verdict::Step::wait};
   if (clears && demand.sessions + demand.queues == 0) return {};
   if (cannot_commit_ && (rules.waits || !rules.comes_again))
-    return Verdict::refuse(refusal("the disk refuses writes"));
+    return Verdict::refuse(refusal_by_failed_disk());
   if (demand.retains && !rules.waits) return retain_at_once(account, demand, cost, grant);
 
   Verdict verdict = rules.waits ? judge_waiting(account, demand, cost, grant)
