@@ -149,11 +149,7 @@ void Subscriptions::submit_subscribe(const PendingAck& pending, SubscribeWait wa
 bool Subscriptions::try_again(const SubscribeWait& wait) {
   const PendingAck& pending = pending_.at(wait.ack.pending);
   if (!wait.room || loop_.node.usage.exhausted(pending.name.tenant, total_of(wait.filter))) {
-    if (const Session* session = loop_.dispatch.find(pending.session)) {
-      loop_.stats.refused(EventKind::out_of_tenant_resource, pending.name.tenant,
-                          Connection::of(*session),
-                          !wait.room ? StorageAccounts::kUsedUp : "subscriptions");
-    }
+    count_refusal(pending, !wait.room ? StorageAccounts::kUsedUp : "subscriptions");
     return false;
   }
   submit_subscribe(pending, {wait.ack, wait.filter, wait.subscription});
@@ -166,6 +162,7 @@ void Subscriptions::completed(const SubscribeWait& wait, const inbox::Completion
   if (wait.reserved) loop_.node.usage.release(pending.name.tenant, total_of(wait.filter));
   const inbox::OperationResult& result = completion.result;
   if (result.result == inbox::Result::over_total && try_again(wait)) return;
+  if (result.result == inbox::Result::full) count_refusal(pending, kOfSession);
   pending.is_fenced |= result.result == inbox::Result::fenced;
   const Token token{.ack = wait.ack, .filter = wait.filter, .inbox = true};
   if (result.result != inbox::Result::done) {

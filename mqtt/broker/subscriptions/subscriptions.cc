@@ -450,6 +450,7 @@ ReasonCode Subscriptions::subscribe_here(Session& session, const topic::Filter& 
   }
   if (!session.add_subscription(filter, change.subscription, replaced)) {
     parts_.limits.give_back_subscription(session, filter);
+    count_refusal(pending, kOfSession);
     return ReasonCode::quota_exceeded;
   }
   if (parsed.shared()) {
@@ -582,6 +583,13 @@ void Subscriptions::drop_all(Session& session) {
 }
 
 // -- answers
+
+void Subscriptions::count_refusal(const PendingAck& pending, std::string_view limit) {
+  if (const Session* session = loop_.dispatch.find(pending.session)) {
+    loop_.stats.refused(EventKind::out_of_tenant_resource, session->tenant(),
+                        Connection::of(*session), limit);
+  }
+}
 
 std::uint64_t Subscriptions::wait_for(Token token) {
   const std::uint64_t number = ++last_token_;

@@ -73,6 +73,8 @@ class Subscriptions {
   std::size_t size() const { return pending_.size(); }
 
  private:
+  static constexpr std::string_view kOfSession = "subscriptions of a session";
+
   /// A granted subscription that is owed retained messages once its SUBACK is written.
   struct WantsRetained {
     retain::Feed::Wanted wanted;
@@ -148,6 +150,7 @@ class Subscriptions {
   codec::ReasonCode unsubscribe_one(Connection& from, std::string& filter, AckEntry ack,
                                     PendingAck& pending);
   void drop(session::Session& session, const std::string& filter);
+  void count_refusal(const PendingAck& pending, std::string_view limit);
   std::uint64_t wait_for(Token token);
   void routed(const Token& done, dispatch::SubscribeOutcome outcome);
   void answer(const Token& done, dispatch::SubscribeOutcome outcome);
