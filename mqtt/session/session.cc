@@ -89,6 +89,7 @@ End end_of(ReasonCode reason) {
     case ReasonCode::topic_alias_invalid:
       return End::topic_alias;
     case ReasonCode::quota_exceeded:
+    case ReasonCode::message_rate_too_high:
       return End::quota;
     default:
       return End::protocol_error;

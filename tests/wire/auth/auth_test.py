@@ -237,6 +237,7 @@ MsgPubPerSec = 5
         slow = broker.user("slow/bob", "s")
         slow.send(*(publish("t", b"x") for _ in range(50)))
         slow.expect_end(0x96)
+        broker.wait_for_log("quota exceeded.*more publishes a second than allowed")
 
 
 @OWN
