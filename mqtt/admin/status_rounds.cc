@@ -70,7 +70,9 @@ void StatusRounds::complete() {
   if (status_.nodes.empty()) add_own_node(process.disk);
   add_epochs();
   for (RangeInfo& range : status_.ranges) {
-    const RangeInfo& state = range_states_[range.id];
+    const auto told = range_states_.find(range.id);
+    if (told == range_states_.end()) continue;  // as on a node without a cluster
+    const RangeInfo& state = told->second;
     range.stored_bytes = state.stored_bytes;
     range.operations_per_s = state.operations_per_s;
     range.incoming = state.incoming;

@@ -11,6 +11,7 @@
 #include "mqtt/admin/operations/maintenance.h"
 #include "mqtt/inbox/keys.h"
 #include "mqtt/stores/cleanups.h"
+#include "mqtt/stores/inbox_replica.h"
 
 namespace skald::admin {
 
@@ -154,6 +155,12 @@ RangesInfo look_at_ranges(stores::Service& service, StatusWanted wanted) {
     one.last = here->raft().last_index();
     if (!store.options().in_memory) {
       one.bytes = store.data().approximate_bytes(here->applier().record().extents);
+    }
+    // In a cluster, the leader announces these two.
+    if (auto* inboxes = dynamic_cast<stores::InboxReplica*>(store.replica(descriptor->id));
+        inboxes != nullptr && store.options().alone) {
+      one.stored_bytes = inboxes->cost().disk;
+      one.operations_per_s = inboxes->load().operations_per_s;
     }
     if (here->halted()) one.halted = here->halted()->message;
     if (service.kind() == StoreKind::dist) info.epochs = here->applier().channels().epochs();
