@@ -1,7 +1,6 @@
 """Unpacks the archives that pin.py has written, and checks that nodes have all of their
 contents."""
 import contextlib
-import functools
 import hashlib
 import json
 import os
@@ -10,8 +9,6 @@ import tarfile
 import time
 
 from tests.upgrade import pin
-from tests.wire.clocks import WallClock
-from tests.wire.harness import preloaded
 from tools.testbed import ask, check, elapse, equal, run, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, block, prop, puback, pubcomp, publish, pubrec,
                                    pubrel, read_properties)
@@ -220,10 +217,8 @@ def unpacked(name, count=1):
     """For the nodes, the archive is an hour old. Its sessions of MQTT 3 last only 60 days."""
     with pin.configured(count) as cluster:
         unpack(name, place := cluster.folder.name)
-        clock = WallClock(place)
-        clock.step(int(os.path.getmtime(f"{place}/contents.json") + 3600 - time.time()))
-        with preloaded(clock.library, WALL_STEP=clock.file):
-            cluster.start = functools.partial(cluster.start, environment=dict(os.environ))
+        written = os.path.getmtime(f"{place}/contents.json")
+        pin.wall_clock_of(cluster).step(int(written + 3600 - time.time()))
         yield cluster
 
 

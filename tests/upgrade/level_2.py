@@ -46,5 +46,5 @@ def find(data, node, user):
     queues = {one["name"]: one for one in ask(data, "queues")["queues"]}
     equal((queues["later"]["retry_delay_s"], queues["later"]["prefetch"]), (7, 3), "the queue")
     until(lambda: sum(one["waiting"] for one in ask(data, "queues")["queues"]
-                      if one["name"] in ("$delayed", "later")) == 1,
+                      if one["tenant"] == "default" and one["name"] in ("$delayed", "later")) == 1,
           "the delayed message, which may be due by now")

@@ -37,9 +37,9 @@ BIRTH = bytes.fromhex("088899a6e5b733120e0a04636f6c641007200250fcff031800")
 DATA = bytes.fromhex("088999a6e5b7331204100750051801")
 
 
-def with_set_up(data, verb):
+def with_set_up(data, verb, text=SET_UP):
     file = pathlib.Path(data + "-set-up.toml")
-    file.write_text(SET_UP, encoding="ascii")
+    file.write_text(text, encoding="ascii")
     ctl(data, verb, str(file))
 
 

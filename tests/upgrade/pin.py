@@ -7,6 +7,7 @@ data. Each archive also has a backup, a directory that was restored from it but 
 contents.json, which says what clients and operators must find.
 """
 import contextlib
+import functools
 import json
 import os
 import signal
@@ -16,9 +17,11 @@ import sys
 import tarfile
 import threading
 
-from tests.upgrade import level_2, level_3, stored
+from tests.upgrade import level_2, level_3, level_4, stored
 from tests.wire.auth.guarded import user
+from tests.wire.clocks import WallClock
 from tests.wire.cluster.helpers import wait_for_inbox_voters, with_defaults
+from tests.wire.harness import preloaded
 from tests.wire.messages import acked, leave
 from tools.testbed import READY, Node, WireError, ask, ctl, equal, manage, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, disconnect, prop, puback, publish, pubrec,
@@ -30,7 +33,7 @@ ACCOUNTS = ("alice", "home/alice")  # two tenants that use the same client ids a
 PROPERTIES = (prop(0x01, 1) + prop(0x02, NEVER) + prop(0x03, "text/plain") + prop(0x08, "answer") +
               prop(0x09, b"\0\1\2") + user_property("a", "1") + user_property("a", "2"))
 LISTED_TOKEN = f"former read {'0' * 64} tenant=home"  # its record outlasts the setting
-LEFT_OUT = ("LOCK", "LOG", "BALLAST")
+LEFT_OUT = ("LOCK", "LOG", "BALLAST", "step", "wall.so", "token.key")
 LISTS = ("users", "roles", "tenants", "tokens", "bans")
 
 
@@ -40,8 +43,17 @@ def configured(count):
     preamble = "".join(user(name) for name in (*ACCOUNTS, "watched/eve", "busy/bob"))
     preamble += '[tenant.watched]\npresence = "state"\n[tenant.busy]\npresence = "events"\n'
     for config in cluster.configs:
-        config.write(preamble=preamble, seeds=config.seeds if count > 1 else None)
+        config.write(preamble=preamble + level_4.configuration(config.data),
+                     seeds=config.seeds if count > 1 else None)
     return cluster
+
+
+def wall_clock_of(cluster):
+    """Gives the nodes that start from now on one WallClock."""
+    clock = WallClock(cluster.folder.name)
+    with preloaded(clock.library, WALL_STEP=clock.file):
+        cluster.start = functools.partial(cluster.start, environment=dict(os.environ))
+    return clock
 
 
 class Account:
@@ -242,11 +254,12 @@ def reshape(cluster):
 
 
 def start(cluster, release, spare, tokens):
-    """The node `spare` gives its inboxes away, which leaves tombstones of replicas."""
+    """The node `spare` gives its inboxes away, which leaves tombstones of replicas. The long
+    timeouts leave time to catch the record of take_over_by_force()."""
     for index in range(len(cluster.nodes)):
         cluster.start(index, program=release, env={
             "store.inbox.hold_replicas": "false" if index == spare else None,
-            "admin.tokens": tokens})
+            "cluster.time_scale": 3 if spare == 3 else None, "admin.tokens": tokens})
     cluster.wait_until_ready(READY)
     cluster.wait()
     if spare is not None:
@@ -263,9 +276,11 @@ def take_over_by_force(cluster):
 def fill(cluster, release):
     """Returns whether the short-lived records were caught."""
     place, data, is_cluster = cluster.folder.name, cluster.data(0), len(cluster.nodes) > 1
-    accounts = [Account(name) for name in ACCOUNTS]
+    accounts, clock = [Account(name) for name in ACCOUNTS], wall_clock_of(cluster)
     for half, spare, tokens in ((first_half, 0, LISTED_TOKEN), (second_half, 3, None)):
         start(cluster, release, spare if is_cluster else None, tokens)
+        if half is second_half:
+            level_4.come_back(cluster.nodes[0])
         for account in accounts:
             account.broker = cluster.nodes[0]
             half(account)
@@ -275,18 +290,24 @@ def fill(cluster, release):
             secrets = level_3.store(data, cluster.nodes[0], "alice")
             if is_cluster:
                 reshape(cluster)
-            cluster.stop()
+            of_level_4 = level_4.store(data, cluster.nodes[0], clock)
+            level_4.send_away(cluster)
     contents = {"accounts": {one.name: {"retained": one.retained, "sessions": one.sessions,
                                         "jobs": one.jobs} for one in accounts},
-                "secret": secret, "secrets": secrets,
+                "secret": secret, "secrets": secrets, "level_4": of_level_4,
                 "lists": {name: ask(data, name)[name] for name in LISTS}}
     with open(f"{place}/contents.json", "w", encoding="ascii") as file:
         json.dump(contents, file, indent=1, sort_keys=True)
     with churn(cluster.nodes[:2]) if is_cluster else contextlib.nullcontext():
         if is_cluster:
             take_over_by_force(cluster)
-        subprocess.run([release, "ctl", "--data", data, "backup", f"{place}/backup"], check=True)
+        for _ in range(10):
+            ctl(data, "backup", f"{place}/backup", program=release)
+            if not is_cluster or not missing_in_backup(place):
+                break
         if is_cluster:  # a stopping node writes its replicas as they are at that moment
+            for node in cluster.nodes[:2]:
+                node.process.send_signal(signal.SIGSTOP)
             equal(cluster.nodes.pop(2).stop(READY), 0, "exit code")
         for index in range(len(cluster.nodes)):
             cluster.kill(index)
@@ -300,16 +321,22 @@ def fill(cluster, release):
     return not missing
 
 
-def missing_kinds(place, kinds=stored.KINDS | stored.KINDS_OF_LEVEL_3):
+def missing_kinds(place, level=4):
     """The kinds of records that the directories or the backup of a cluster's archive lack."""
-    missing = set(kinds)
-    for name in ("data-1", "data-2", "data-3", "restored"):
-        missing -= stored.kinds_of(stored.read_directory(f"{place}/{name}"))
-    # A backup has no routes and no state of Raft. Ended epochs arise when it is restored.
+    items = [item for name in ("data-1", "data-2", "data-3", "restored")
+             for item in stored.read_directory(f"{place}/{name}")]
+    missing = (stored.KINDS | stored.KINDS_OF_LEVEL_3) - stored.kinds_of(items)
+    if level >= 4:
+        grown = stored.kinds_of(item for item in items if item.value[:1] == b"\4")
+        missing |= {f"{kind} of level 4" for kind in stored.GROWN_AT_LEVEL_4 - grown}
+    return missing | {f"{kind} in the backup" for kind in missing_in_backup(place)}
+
+
+def missing_in_backup(place):
+    """A backup has no routes and no state of Raft. Ended epochs arise when it is restored."""
     wanted = {*stored.RECORDS.values(), *stored.TAGS.values(), *stored.INTENTS.values(), "payload",
               "member tombstone", "retained", "retained number", "retained tombstone"}
-    wanted -= stored.kinds_of(stored.read_backup(f"{place}/backup"))
-    return missing | {f"{kind} in the backup" for kind in wanted}
+    return wanted - stored.kinds_of(stored.read_backup(f"{place}/backup"))
 
 
 def write_archive(path, count, release):
@@ -318,7 +345,7 @@ def write_archive(path, count, release):
             return False
         with tarfile.open(path, "w:xz") as archive:
             for name in sorted(os.listdir(cluster.folder.name)):
-                if not name.endswith(".toml"):
+                if not name.endswith((".toml", ".jsonl")):
                     archive.add(f"{cluster.folder.name}/{name}", name, filter=only_data)
     return True
 
@@ -332,7 +359,7 @@ def main():
 
 
 def only_data(entry):
-    """Without sockets, locks and the databases' own logs; nobody's name is in there."""
+    """Without sockets, locks, the databases' own logs, the test's aids, and names of owners."""
     if not (entry.isfile() or entry.isdir()) or os.path.basename(entry.name) in LEFT_OUT:
         return None
     entry.uid = entry.gid = 0

@@ -10,7 +10,7 @@ import pathlib
 import shutil
 import sys
 
-from tests.upgrade import level_2, level_3, pin, stored
+from tests.upgrade import level_2, level_3, level_4, pin, stored
 from tests.upgrade.archives import all_is_there, directory_is_refused, is_refused, unpack, unpacked
 from tests.upgrade.releases import LEVEL, OLDEST, await_level
 from tests.wire.harness import OWN, folder, main, memory, slow
@@ -22,10 +22,11 @@ RAISED = "raised-from-level-1"
 @slow
 @OWN
 def test_the_archives_have_every_kind_of_record():
-    with folder() as place:
-        unpack("1.2.0-cluster", place)
-        equal(pin.missing_kinds(place), set(), "missing kinds")
-        check(any(pathlib.Path(place).glob("data-*/**/*.blob")), "blob files")
+    for release, level in (("1.2.0", 3), ("2.0.0", 4)):
+        with folder() as place:
+            unpack(f"{release}-cluster", place)
+            equal(pin.missing_kinds(place, level), set(), f"missing kinds of {release}")
+            check(any(pathlib.Path(place).glob("data-*/**/*.blob")), "blob files")
 
 
 @OWN
@@ -81,26 +82,57 @@ def test_a_node_grows_to_three():
         await_level(cluster.data(1), OLDEST)
 
 
-@slow
-@OWN
-@memory(400)
-def test_a_node_a_cluster_and_a_backup_of_level_3_open():
+def a_node_a_cluster_and_a_backup_open(release, level):
     for name, count, restores in (("node", 1, False), ("cluster", 4, False), ("cluster", 1, True)):
-        with unpacked(f"1.2.0-{name}", count) as cluster:
+        with unpacked(f"{release}-{name}", count) as cluster:
+            data = cluster.data(0)
             if restores:
-                shutil.rmtree(cluster.data(0))
+                shutil.rmtree(data)
             for index in range(count):
                 cluster.start(index, *("--restore", f"{cluster.folder.name}/backup") * restores)
             cluster.wait_until_ready(READY)
             cluster.wait()
             contents = all_is_there(cluster, restores)
-            level_2.find(cluster.data(0), cluster.nodes[0], "alice")
-            level_3.find(cluster.data(0), cluster.nodes[0], "alice", contents["secrets"], restores)
-            ctl(cluster.data(0), "scrub")
+            level_2.find(data, cluster.nodes[0], "alice")
+            level_3.find(data, cluster.nodes[0], "alice", contents["secrets"], restores)
+            if level >= 4:
+                level_4.find(data, cluster.nodes[0], contents["level_4"])
+            ctl(data, "scrub")
             if count > 1:
-                equal({one["name"]: one["value"] for one in ask(cluster.data(0), "status")
-                       ["balancer_settings"] if one["changed"]}, {"max_ranges": 32}, "settings")
-            await_level(cluster.data(0), 3)
+                equal({one["name"]: one["value"] for one in ask(data, "status")["balancer_settings"]
+                       if one["changed"]}, {"max_ranges": 32}, "settings")
+            await_level(data, level)
+
+
+@slow
+@OWN
+@memory(400)
+def test_a_node_a_cluster_and_a_backup_of_level_3_open():
+    a_node_a_cluster_and_a_backup_open("1.2.0", 3)
+
+
+@slow
+@OWN
+@memory(400)
+def test_a_node_a_cluster_and_a_backup_of_level_4_open():
+    a_node_a_cluster_and_a_backup_open("2.0.0", 4)
+
+
+@slow
+@OWN
+@memory(400)
+def test_the_stored_tombstones_of_routes_expire():
+    def tombstones():
+        return {item for item in stored.read_directory(cluster.data(2))
+                if stored.kind_of(item) == "route tombstone"}
+    with unpacked("2.0.0-cluster", 4) as cluster:
+        check(old := tombstones(), "the archive has tombstones")
+        cluster.start_all()
+        cluster.wait_until_ready(READY)
+        for number in range(len(old)):  # they go with later changes of routes
+            cluster.nodes[2].subscriber(str(number), user_name="alice", password="sesame").close()
+        cluster.stop()
+        equal(old & tombstones(), set(), "tombstones that are an hour old")
 
 
 @OWN

@@ -28,6 +28,9 @@ KINDS = {*(name for names in (ROUTES, RECORDS, TAGS, INTENTS, LOCAL) for name in
          "route tombstone", "ended epoch", "payload", "member tombstone", "retained",
          "retained number", "retained tombstone", "applied", "descriptor", "tombstone", "birth",
          "unapplied dist", "unapplied inbox", "unapplied retain"}
+# Level 4 has added fields to these. Their values begin with the level of their newest field.
+GROWN_AT_LEVEL_4 = {"session", "will", "segment", "stream", "user", "origin", "member route",
+                    "route tombstone"}
 
 
 def read_directory(path):

@@ -13,11 +13,15 @@ class Client:
     """A socket to the broker. Every wait has a deadline; running out of it is a WireError."""
 
     def __init__(self, port, version=5, receive_buffer=None, address="127.0.0.1"):
+        """`port` may be the path of a Unix socket."""
         self.version, self.data, self.ended = version, bytearray(), False
-        self.socket = socket.socket()
+        self.socket = socket.socket(socket.AF_UNIX if isinstance(port, str) else socket.AF_INET)
         if receive_buffer:
             self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, receive_buffer)
         self.socket.settimeout(PATIENCE)
+        if self.socket.family == socket.AF_UNIX:
+            self.socket.connect(port)
+            return
         self.socket.connect((address, port))
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self.port = self.socket.getsockname()[1]

@@ -266,11 +266,7 @@ def test_unix_socket():
         broker = Listening("", f'bind = "{path}"\n')
 
         def login():
-            client = Client(broker.port)
-            client.socket.close()
-            client.socket = socket.socket(socket.AF_UNIX)
-            client.socket.settimeout(10)
-            client.socket.connect(path)
+            client = Client(path)
             equal(client.ask(connect("local")).reason, 0, "CONNACK")
             serves(client)
             return client
