@@ -12,5 +12,7 @@ test('wire-manual', python, env: python_env,
   args: [files('../tools/deb/manual_test.py'), skald_program],
   suite: 'wire', timeout: 600)
 test('pinned-bytes', executable('pinned_bytes_test', 'pinned_bytes_test.cc', 'pins_of_level_3.cc',
-    dependencies: [services, gossip, problems, setup, sink, tenant, boost_test]),
+    'pins_of_level_4.cc',
+    dependencies: [services, balancers, bridge, crypto, gossip, problems, setup, sink, tenant,
+      boost_test]),
   args: ['--', files('pinned_bytes.txt')])

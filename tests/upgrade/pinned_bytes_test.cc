@@ -603,7 +603,8 @@ BOOST_AUTO_TEST_CASE(all_formats_have_their_pinned_bytes) {
     for (const auto samples :
          {pin_enums, pin_inbox_commands, pin_session, pin_inbox_records, pin_queues, pin_routes,
           pin_retained, pin_operators_records, pin_node_messages, pin_ranges, pin_stores,
-          pin_queues_at_level_2, pin_others_at_level_2, pin_streams, pin_receipts, pin_level_3})
+          pin_queues_at_level_2, pin_others_at_level_2, pin_streams, pin_receipts, pin_level_3,
+          pin_level_4})
       samples();
   }
   const auto& suite = boost::unit_test::framework::master_test_suite();

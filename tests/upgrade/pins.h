@@ -2,6 +2,7 @@
 #pragma once
 
 #include <boost/test/unit_test.hpp>
+#include <map>
 #include <set>
 
 #include "mqtt/inbox/types.h"
@@ -87,6 +88,20 @@ void pin_fields(const std::string& name, const T& value, std::uint32_t level) {
   });
 }
 
+/// Stands in for a cluster::Cluster, and pins each entry that `level` has added under its key.
+struct PinnedGossip {
+  std::uint32_t level;
+
+  PinnedGossip& gossip() { return *this; }
+  PinnedGossip& states() { return *this; }
+  void set(std::string_view key, std::string_view value) {
+    const bool is_of_level_4 = key == "watch.refuted" || key == "watch.devices";
+    if (is_of_level_4 == (level == 4)) pin(std::string(key), value);
+  }
+  std::map<NodeId, std::string_view> live_entries(std::string_view) { return {}; }
+};
+
 void pin_level_3();
+void pin_level_4();
 
 }  // namespace skald::pinned_bytes_test

@@ -134,17 +134,6 @@ void pin_records_and_reports() {
              3);
 }
 
-/// Stands in for a cluster::Cluster, and pins each entry under its key.
-struct PinnedGossip {
-  PinnedGossip& gossip() { return *this; }
-  PinnedGossip& states() { return *this; }
-  void set(std::string_view key, std::string_view value) {
-    // Release 1.2.0 does not read these.
-    if (key != "watch.refuted" && key != "watch.devices") pin(std::string(key), value);
-  }
-  std::map<NodeId, std::string_view> live_entries(std::string_view) { return {}; }
-};
-
 void pin_problems() {
   using namespace problem;
   Watch watch(NodeId{1}, "node", 301);
@@ -156,7 +145,7 @@ void pin_problems() {
               .has_lease = flag(1),
               .clients = {{"tenant", 304}},
               .settings = std::make_shared<const Digests>(Digests{{"key", "digest"}})});
-  PinnedGossip cluster;
+  PinnedGossip cluster{3};
   watch.gossip_with(cluster);
 }
 
