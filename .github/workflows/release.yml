@@ -14,6 +14,8 @@ jobs:
     timeout-minutes: 120
     permissions:
       contents: write
+    env:
+      DOCS_URL: ${{ vars.DOCS_URL || format('https://{0}.github.io/{1}/', github.repository_owner, github.event.repository.name) }}
     steps:
       - uses: actions/checkout@v4
         with:

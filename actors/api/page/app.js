@@ -1,6 +1,7 @@
 // Shows the view that the address names, and asks for a token when the node wants one.
 import {ask, mayRead, ownTenant, token} from "./api.js";
-import {el, notice, tabs} from "./dom.js";
+import {docsAddress, docsLink} from "./docs.js";
+import {el, notice, tabs, to} from "./dom.js";
 import * as bans from "./bans.js";
 import * as clients from "./clients.js";
 import * as flow from "./flow.js";
@@ -12,12 +13,13 @@ import * as overview from "./overview.js";
 import * as problem from "./problems.js";
 import * as queues from "./queues.js";
 import * as ranges from "./ranges.js";
+import * as search from "./search.js";
 import * as topics from "./topics.js";
 import * as traffic from "./traffic.js";
 import * as usage from "./usage.js";
 import * as users from "./users.js";
 
-const kTenantViews = {"": limits, problem, clients, client: clients, flows, flow, queues, usage, topics, traffic, users, bans};
+const kTenantViews = {"": limits, problem, clients, client: clients, flows, flow, queues, usage, topics, traffic, users, bans, search};
 const kAllViews = {...kTenantViews, "": overview, journal, ranges, nodes};
 /** The entries of the bar: title, tabs by their addresses, and further views. */
 const kEntries = [
@@ -32,6 +34,7 @@ const kEntries = [
 const content = document.getElementById("content");
 const bar = document.getElementById("bar");
 const logOut = document.getElementById("leave");
+const finder = document.querySelector("#search input");
 let leave = () => {};  // ends what the present view has begun
 let stays = () => false;  // lets the present view take a new address; true if it has
 let known;  // the token whose role and tenant the node has told; null for a login by a proxy
@@ -78,6 +81,8 @@ async function show() {
   const views = ownTenant() ? kTenantViews : kAllViews;
   const name = Object.hasOwn(views, wanted) ? wanted : "";
   const page = el("div.view", navigation(views, name, parameters.list));
+  document.getElementById("docs").href = docsAddress(parameters.list, name.startsWith("flow") && parameters.kind, views[name] === limits ? "tenants" : name);
+  finder.value = name === "search" ? parameters.q ?? "" : "";
   content.replaceChildren(page);
   scrollTo(0, 0);
   const follow = views[name].show(page, parameters, until.signal, name);
@@ -103,12 +108,19 @@ function login(why = "") {
   field,
   el("button.primary", {type: "submit"}, "Log in"),
   el("p.hint", {id: "hint"}, "An administrator makes tokens with ", el("code", "skald token NAME"),
-    ". This page keeps yours until you close the tab."));
+    ". This page keeps yours until you close the tab. ", docsLink("tokens")));
   content.replaceChildren(form);
   field.focus();
 }
 
 addEventListener("hashchange", show);
 addEventListener("skald-login", (event) => (token.get() || !document.getElementById("token")) && login(event.detail));
+finder.form.addEventListener("submit", (event) => {
+  event.preventDefault();
+  finder.blur();  // a phone's keyboard would hide the results
+  const next = to("search", {q: finder.value.trim()});
+  if (next === location.hash) show();
+  else location.hash = next;
+});
 logOut.addEventListener("click", () => login());
 show();

@@ -2,6 +2,7 @@
 import {ask, ownTenant} from "./api.js";
 import {el, empty, table, to} from "./dom.js";
 import {action, actionColumn, reloading} from "./manage.js";
+import {kBatch, paged, sorted} from "./order.js";
 import {clientName, time} from "./words.js";
 
 const kKinds = {client: "client id", user: "user", address: "address or network"};
@@ -20,10 +21,12 @@ export function banButton(client) {
   }, () => location.assign(to("bans")));
 }
 
-export function show(page, {after}, signal) {
+export function show(page, {after, from}, signal) {
   page.append(el("h1", "Bans"));
   reloading(page, signal, async (reload) => {
-    const {bans, next} = await ask("bans", {after}, signal);
+    const {bans, next} = await ask("bans", {after, limit: kBatch}, signal);
+    const [rows, pages] = paged(sorted(bans), {noun: "ban", from, next: next && {after: next}, isLater: after,
+      link: (more) => to("bans", {after, ...more})});
     return [el("div.tools", action("Add ban", {kind: "primary", request: (values) => ["ban", values], fields: [
       {name: "kind", title: "Keep out", options: Object.entries(kKinds).filter(mayBan)},
       {name: "name", title: "Name", required: true, hint: !ownTenant() && "A network is written like 192.0.2.0/24."},
@@ -36,7 +39,6 @@ export function show(page, {after}, signal) {
       ["Reason", (one) => one.reason || "–"],
       ...actionColumn(({kind, name, tenant}) =>
         action("Lift", {title: `Lift the ban of ${name}?`, request: () => ["unban", {kind, name, tenant}]}, reload)),
-    ], bans, {label: "Bans"}),
-    next && el("p.count", el("a", {href: to("bans", {after: next})}, "Next page"))];
+    ], rows, {label: "Bans"}), pages];
   });
 }

@@ -3,13 +3,15 @@ import {ask, askNodes, mayOperate, mayWatch} from "./api.js";
 import {banButton} from "./bans.js";
 import {endSessions} from "./cleaning.js";
 import {el, empty, facts, notice, table, to} from "./dom.js";
+import {kBatch, paged, sorted} from "./order.js";
+import {payload} from "./payload.js";
 import {confirmed} from "./plan.js";
 import {receipts} from "./receipts.js";
 import {countsText, reasonText, story} from "./story.js";
-import {clientName, count, duration, kOwnIds, nodeName, ownName, payloadText, plural, size, time, withRemoteText} from "./words.js";
+import {clientName, count, duration, kOwnIds, nodeName, ownName, plural, size, time, withRemoteText} from "./words.js";
 
 const kNever = 4294967295;  // ClientInfo::expires_s
-const kPage = 50;
+const kAtOnce = 250;  // among 100,000 clients, a node may not find a whole batch in time
 const kTraceLines = 200;
 const kSoonS = 30 * 86400;  // for the end of a certificate
 
@@ -33,12 +35,40 @@ export function missing(scope, status) {
   return notice(`Without ${scope.silent.map((id) => nodeName(status, id)).join(", ")}: no answer in time.`, "warn");
 }
 
-function showAll(page, parameters, signal) {
+/** One batch, in the form of an answer to `clients`. */
+export async function askClients(parameters, signal) {
+  const clients = [];
+  for (let after = {}; ;) {
+    const answer = await ask("clients", {...parameters, ...after, limit: kAtOnce}, signal);
+    clients.push(...answer.clients);
+    if (!answer.more || parameters.sort || answer.scope.silent.length || clients.length >= kBatch) return {...answer, clients};
+    after = {after_tenant: clients.at(-1).name.tenant, after_id: clients.at(-1).name.id};
+  }
+}
+
+/** On a phone, each client takes one line. */
+export function clientTable(rows, status) {
+  return el("div.brief", table([
+    ["Client", ({name}) => el("a", {href: to("client", name)}, clientName(name))],
+    ["State", state],
+    ["Since", (one) => (one.since_ms ? time(one.since_ms) : "–"), "time"],
+    ["Node", (one) => nodeName(status, one.node)],
+    ["Address", (one) => one.address || "–"],
+    rows.some((one) => one.user) && ["User", (one) => one.user || "–"],
+    ["Subscriptions", (one) => count(one.subscriptions), "number"],
+    ["Waiting", (one) => count(one.queued), "number"],
+  ].filter(Boolean), rows, {label: "Clients"}));
+}
+
+/** The node's own clients are listed only for a text that asks for them. */
+export const listed = (clients, text = "") => clients.filter(({name}) => text.startsWith(kOwnIds) || !name.id.startsWith(kOwnIds));
+
+function showAll(page, {from, ...parameters}, signal) {
   const text = (id, placeholder = "begins with …") =>
     el("input", {type: "search", id, value: parameters[id] ?? "", spellcheck: "false", placeholder});
   const choice = (id, options) => el("select", {id},
     options.map(([value, title]) => el("option", {value, selected: value === parameters[id]}, title)));
-  const fields = [["Client id", text("prefix")], ["Part of the id", text("contains", "contains …")],
+  const fields = [["Start of the id", text("prefix")], ["Part of the id", text("contains", "contains …")],
     ["User", text("user")], ["Address", text("address")],
     ["State", choice("state", [["", "any"], ["connected", "connected"], ["away", "away"]])],
     ["Order", choice("sort", [["", "by client id"], ["queue", "longest queue"]])]];
@@ -46,53 +76,42 @@ function showAll(page, parameters, signal) {
     event.preventDefault();
     const wanted = fields.map(([, field]) => [field.id, field.value]).filter(([, value]) => value);
     const next = to("clients", Object.fromEntries(wanted));
-    if (next === location.hash) list(true);
+    if (next === location.hash) list();
     else location.hash = next;
   }},
-  fields.map(([title, field]) => el("label", title, field)), el("button.primary", {type: "submit"}, "Search"));
-  const result = el("div", {"aria-live": "polite"});
-  page.append(el("h1", "Clients"), search, result, el("div.tools", endSessions(parameters.prefix, () => list(true))));
-  let rows = [];
-
-  const draw = (answer, status) => {
-    const more = answer.more && !parameters.sort && el("button", {type: "button", onclick: () => list(false)}, "Show more");
-    const columns = [
-      ["Client", ({name}) => el("a", {href: to("client", name)}, clientName(name))],
-      ["State", state],
-      ["Since", (one) => (one.since_ms ? time(one.since_ms) : "–"), "time"],
-      ["Node", (one) => nodeName(status, one.node)],
-      ["Address", (one) => one.address || "–"],
-      rows.some((one) => one.user) && ["User", (one) => one.user || "–"],
-      ["Subscriptions", (one) => count(one.subscriptions), "number"],
-      ["Waiting", (one) => count(one.queued), "number"],
-    ].filter(Boolean);
-    result.replaceChildren(...[
-      missing(answer.scope, status),
-      rows.length ? table(columns, rows, {label: "Clients"}) :
-        empty(Object.keys(parameters).length ? "No client matches." : "No client is connected, and none has a persistent session."),
-      rows.length ? el("p.count", answer.more ? `The first ${count(rows.length)}` : plural(rows.length, "client")) : null,
-      more].filter(Boolean));
-  };
-  let last;
-  const list = async (fresh) => {
+  fields.map(([title, field]) => el("label", title, field)), el("button.primary", {type: "submit"}, "Filter"));
+  const result = el("div", {"aria-live": "polite"}, empty("Asking the nodes …"));
+  const isFiltered = fields.some(([, field]) => field.value);
+  let draw = null;
+  const list = async () => {
     try {
-      const status = await askNodes(signal);
-      const found = [];
-      let answer;
-      let after = fresh ? undefined : last;
-      do {  // a page may have only the node's own clients
-        answer = await ask("clients", {...parameters, limit: kPage, after_tenant: after?.tenant, after_id: after?.id}, signal);
-        after = answer.clients.at(-1)?.name;
-        found.push(...answer.clients.filter((one) => parameters.prefix?.startsWith(kOwnIds) || !one.name.id.startsWith(kOwnIds)));
-      } while (answer.more && after && !found.length && !parameters.sort);
-      last = after;
-      rows = fresh ? found : rows.concat(found);
-      draw(answer, status);
+      const [status, answer] = await Promise.all([askNodes(signal), askClients(parameters, signal)]);
+      const found = listed(answer.clients, parameters.prefix || parameters.contains);
+      const last = answer.clients.at(-1)?.name;
+      draw = () => {
+        const [rows, pages] = paged(parameters.sort ? found : sorted(found, (one) => one.name.id), {noun: "client", from,
+          next: answer.more && !parameters.sort && {after_tenant: last?.tenant, after_id: last?.id}, isLater: parameters.after_id,
+          link: (more) => to("clients", {...parameters, ...more})});
+        result.replaceChildren(el("div", missing(answer.scope, status),
+          rows.length ? clientTable(rows, status) : empty(isFiltered ? "No client matches." : "No client is connected, and none has a persistent session."),
+          pages ?? (rows.length > 0 && el("p.count", plural(rows.length, "client"))),
+          answer.more && parameters.sort && el("p.count", "Clients with shorter queues are left out.")));
+      };
+      draw();
     } catch (error) {
       if (!signal.aborted) result.replaceChildren(notice(error.message, "bad"));
     }
   };
-  list(true);
+  page.append(el("h1", "Clients"), el("details.narrowing", {open: isFiltered || innerWidth > 640}, el("summary", "Filter"), search),
+    result, el("div.tools", endSessions(parameters.prefix, list)));
+  list();
+  return ({from: next, ...rest}) => {  // another page of this batch needs no request
+    if (!draw || next === undefined || to("clients", rest) !== to("clients", parameters)) return false;
+    from = next;
+    draw();
+    scrollTo(0, 0);
+    return true;
+  };
 }
 
 function certificate({subject, issuer, ends_ms: ends}) {
@@ -133,14 +152,14 @@ function subscriptions(answer) {
     ["Topic filter", (one) => el("code", one.filter)],
     ["QoS", (one) => one.qos, "number"],
     ["Options", options],
-  ], answer.subscriptions, {label: "Subscriptions"});
+  ], sorted(answer.subscriptions, (one) => one.filter), {label: "Subscriptions"});
 }
 
 /** `live`: followed with QoS 0, whatever they were published with. */
 export function messages(rows, label, live = false, more = []) {
   return table([
     ["Topic", (one) => (one.tenant ? topicLink(one.tenant, one.topic) : el("code", one.topic))],
-    mayWatch() && ["Payload", (one) => el("code.payload", one.payload + (one.bytes > 256 ? " …" : ""))],
+    mayWatch() && ["Payload", (one) => payload(one), "whole"],
     ["Size", (one) => size(one.bytes), "number"],
     !live && ["QoS", (one) => one.qos, "number"],
     ["Received", (one) => time(one.received_ms), "time"],
@@ -152,7 +171,7 @@ function published(tenant, answer) {
   if (!answer.messages.length) return empty("Nothing was seen in the last hour. Under a heavy load, only a sample is kept.");
   return table([
     ["Topic", (one) => topicLink(tenant, one.topic)],
-    mayWatch() && ["Last payload", (one) => el("code.payload", payloadText(one))],
+    mayWatch() && ["Last payload", (one) => payload(one), "whole"],
     ["Received", (one) => time(one.received_ms), "time"],
   ].filter(Boolean), answer.messages, {label: "Published messages"});
 }

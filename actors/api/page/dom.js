@@ -53,14 +53,16 @@ export function update(box, ...children) {
 
 export const withCode = (text) => text.split("`").map((part, i) => (i % 2 ? el("code", part) : part));
 
-/** columns: [title, row => content, "number"?]. On a narrow screen, each row becomes a card.
+/** columns: [title, row => content, "number"?]. On a narrow screen, each row becomes a card, without its cells that say "–".
     A click on a title explains it, if figures.js has the table's label. */
 export function table(columns, rows, options = {}) {
   const about = (title) => ({"data-title": title, "data-about": kFigures[options.label]?.[title]});
   const head = columns.map(([title, , kind]) => el("th", {scope: "col", class: kind ?? ""}, explained(options.label, title)));
   const body = rows.map((row) =>
-    el("tr", columns.map(([title, content, kind]) =>
-      el("td", {class: kind ?? "", ...about(title)}, content(row)))));
+    el("tr", columns.map(([title, content, kind]) => {
+      const value = content(row);
+      return el("td", {class: kind ?? "", "data-blank": ["–", "0"].includes(value) && value, ...about(title)}, value);
+    })));
   return el("div.scroll", el("table", {"aria-label": options.label}, el("thead", el("tr", head)), el("tbody", body)));
 }
 

@@ -1,13 +1,14 @@
 // Where messages go: streams, rules, sinks, queues and bridges, with their rates and lags.
 import {ask, askNodes, mayOperate, ownTenant} from "./api.js";
 import {missing, topicLink} from "./clients.js";
+import {docsLink} from "./docs.js";
 import {el, notice, table, to, update} from "./dom.js";
 import {meter, repeat} from "./manage.js";
+import {kBatch, paged, sorted} from "./order.js";
 import {clientName, count, counted, duration, kOwnIds, sentence, size, time, withRemoteText} from "./words.js";
 
 const kEveryMs = 2000;
-const kFew = 10;  // streams or queues, while all kinds are shown
-const kPage = 100;
+const kFew = 10;  // of each kind, while all kinds are shown
 const kColours = {running: "good", up: "good", failing: "bad", down: "bad", paused: "soft"};
 
 const number = (title, content) => [title, content, "number"];
@@ -27,16 +28,14 @@ async function keysByName(kind, asks) {
 
 async function readStreams(asks, page) {
   const answer = await asks.now("streams", page);
-  return {...answer, rows: answer.streams.map(withKeys)};
+  return {...answer, last: answer.streams.at(-1), rows: answer.streams.map(withKeys)};
 }
 
 async function readQueues(asks, page) {
-  const kOfSinksMax = 128;
-  const answer = await asks.now("queues", {...page, limit: page.limit + kOfSinksMax});
+  const answer = await asks.now("queues", page);
   // A tenant sees no sinks, but may deal with their dead letters.
   const isListed = (one) => !/^(sink|dead):/.test(one.name) || (ownTenant() && one.name.startsWith("dead:") && one.waiting > 0);
-  const rows = answer.queues.filter(isListed);
-  return {scope: answer.scope, more: answer.more || rows.length > page.limit, rows: rows.slice(0, page.limit).map(withKeys)};
+  return {...answer, last: answer.queues.at(-1), rows: answer.queues.filter(isListed).map(withKeys)};
 }
 
 function troubleOfSink(one) {
@@ -73,7 +72,7 @@ const sinkColumns = (speed) => [kState, speed("In", (one) => one.counts?.appende
   number("No row", (one) => count(one.without_rows + one.without_fields)),
   number("Dead letters", (one) => queueLink(one, "dead:", count(one.dead)))];
 
-/** `read` resolves to {rows, scope, more}. The `keys` of a row are its definition: a list of texts for each key. */
+/** `read` resolves to {rows, scope, more, last}; the next batch begins after `last`. The `keys` of a row are its definition: a list of texts for each key. */
 export const kKinds = {
   stream: {about: "A stream keeps the past of topics, for charts and replays.", read: readStreams, isOfTenants: true,
     columns: (speed) => [kTopics, speed("In", (one) => one.appended), number("Messages", (one) => count(one.messages)),
@@ -107,33 +106,39 @@ export function sharedAsks(signal) {
   return {now: from(round), once: from(view), next: () => round.clear()};
 }
 
+/** The kinds that the token may see. */
+export const visibleKinds = () => Object.keys(kKinds).filter((kind) => !ownTenant() || kKinds[kind].isOfTenants);
+
+export const flowLink = (kind, {tenant, name}) =>
+  el("a", {href: kind === "queue" ? to("queues", {tenant, name}) : to("flow", {kind, tenant, name})}, clientName({tenant, id: name}));
+
 /** The table of some rows of one kind, and their troubles. `rateOf` is a meter(). */
 export function flowTable(kind, rows, rateOf) {
   const nameOf = ({tenant, name}) => clientName({tenant, id: name});
-  const address = ({tenant, name}) => (kind === "queue" ? to("queues", {tenant, name}) : to("flow", {kind, tenant, name}));
   const speed = (title, counter) => number(title, (one) => rateOf(`${kind} ${title} ${nameOf(one)}`, counter(one)));
-  return [table([["Name", (one) => el("a", {href: address(one)}, nameOf(one))], ...kKinds[kind].columns(speed)], rows, {label: `${sentence(kind)}s`}),
+  return [table([["Name", (one) => flowLink(kind, one)], ...kKinds[kind].columns(speed)], rows, {label: `${sentence(kind)}s`}),
     ...rows.filter((one) => one.trouble || one.advice).map((one) =>
       el(kColours[one.state] === "good" ? "p.count" : "p.notice.warn", `${nameOf(one)}: ${one.trouble || one.advice}`))];
 }
 
-export function show(page, {kind: only, after, after_tenant}, signal) {
-  const kinds = Object.keys(kKinds).filter((kind) => (!only || kind === only) && (!ownTenant() || kKinds[kind].isOfTenants));
+export function show(page, {kind: only, after, after_tenant, from}, signal) {
+  const kinds = visibleKinds().filter((kind) => !only || kind === only);
   const boxes = kinds.map(() => el("div"));
   const above = el("div");
   page.append(el("h1", "Flows"), above, ...kinds.map((kind, i) => el("section.flows",
-    el("div.heading", el("div", el("h2", `${sentence(kind)}s`), el("p.hint", kKinds[kind].about)),
+    el("div.heading", el("div", el("h2", `${sentence(kind)}s`), el("p.hint", kKinds[kind].about, " ", docsLink(kind))),
       mayOperate() && el("a.button", {href: to("flow", {kind})}, `New ${kind}`)), boxes[i])));
   const asks = sharedAsks(signal);
   const rateOf = meter();
   repeat(kEveryMs, signal, above, async () => {
     asks.next();
     const silent = new Set();
-    await Promise.all(kinds.map((kind, i) => kKinds[kind].read(asks, {after, after_tenant, limit: only ? kPage : kFew}).then(({rows, more, scope}) => {
+    await Promise.all(kinds.map((kind, i) => kKinds[kind].read(asks, {after, after_tenant, limit: kBatch}).then(({rows: all, more, last, scope}) => {
       for (const node of scope.silent) silent.add(node);
-      const next = only && {after_tenant: rows.at(-1)?.tenant, after: rows.at(-1)?.name};
-      update(boxes[i], rows.length ? flowTable(kind, rows, rateOf) : el("p.none", `No ${kind} yet.`),
-        more && el("p.count", el("a", {href: to("flows", {kind, ...next})}, only ? "Next page" : `All ${kind}s`)));
+      const [rows, pages] = only ? paged(sorted(all), {noun: kind, from, next: more && {after_tenant: last?.tenant, after: last?.name},
+        isLater: after, link: (next) => to("flows", {kind, after, after_tenant, ...next})}) :
+        [sorted(all).slice(0, kFew), (more || all.length > kFew) && el("p.count", el("a", {href: to("flows", {kind})}, `All ${kind}s`))];
+      update(boxes[i], rows.length ? flowTable(kind, rows, rateOf) : el("p.none", `No ${kind} yet.`), pages);
     }, (error) => update(boxes[i], notice(error.message, "bad")))));
     update(above, silent.size && missing({silent: [...silent]}, await askNodes(signal)));
   });

@@ -3,7 +3,9 @@ import {ask, mayOperate} from "./api.js";
 import {topicLink} from "./clients.js";
 import {el, empty, notice, table, to, update} from "./dom.js";
 import {repeat} from "./manage.js";
-import {figure, kSteps, meanOf, plot, Reduced} from "./plot.js";
+import {natural} from "./order.js";
+import {payload} from "./payload.js";
+import {figure, kSteps, meanOf, plot, Reduced, withGaps} from "./plot.js";
 import {count, duration, payloadText, plural, sentence, time} from "./words.js";
 
 const kRanges = [["15m", "Last 15 minutes"], ["1h", "Last hour"], ["24h", "Last 24 hours"], ["7d", "Last 7 days"],
@@ -24,7 +26,7 @@ function list(rows, filter, tenant) {
   return table([
     ["Received", (one) => time(one.received_ms), "time"],
     rows.some((one) => one.topic !== filter) && ["Topic", (one) => topicLink(tenant, one.topic)],
-    ["Payload", (one) => el("code.payload", payloadText(one))],
+    ["Payload", (one) => payload(one), "whole"],
     rows.some(propertiesOf) && ["Properties", (one) => el("code.payload", payloadText({payload: propertiesOf(one) || "–"}, 1024))],
   ].filter(Boolean), rows, {label: "Past messages"});
 }
@@ -37,6 +39,7 @@ function remarks(past, lines) {
     `${plural(past.total("messages"), "message")} from the stream ${past.pages[0].stream}, by time of receipt.`,
     past.more && (past.all ? `Those before ${time(past.fromMs)} are not read yet.` : "Earlier ones are not read yet."),
     lines.some(([, points]) => points.some((one) => one.count > 1)) && `The line is the mean of each ${step}, and the band goes from its minimum to its maximum.`,
+    lines.some(([, points]) => withGaps(points).length > points.length) && "A line breaks where readings pause.",
     lines.some(([name]) => !name) && `Of at least ${count(Math.max(series, lines.length))} series, all but the first ${lines.length - 1} are drawn as one.`,
     without > 0 && (past.field ? `Left out: ${plural(without, "message")} without the number ${past.field}, or above 256 KiB.` :
       "None has a number, bare or in JSON of up to 256 KiB. A rule can decode other payloads, and publish their numbers."),
@@ -76,14 +79,14 @@ export function history(filter, tenant, signal) {
   const box = el("figure", {hidden: true}, caption, numbers.box, el("small.hint", "Drag across the chart to zoom in."));
   let now;  // the present range: {query, past, rows, next, isBusy}
 
-  const draw = ({past}, goesOn) => {
+  const draw = ({past, untilMs}, goesOn) => {
     const lines = past.lines();
-    const names = [...new Set([...past.names("numbers"), past.field])].filter(Boolean);
-    const others = [...past.names("texts"), ...names].filter((name) => name !== past.field);
+    const names = [...new Set([...past.names("numbers"), past.field])].filter(Boolean).sort(natural);
+    const others = [...past.names("texts"), ...names].filter((name) => name !== past.field).sort(natural);
     offer(field, names.map((name) => [name, name]), past.field);
     offer(by, [...new Set(["", ...others, by.value])].map((name) => [name, name ? `topic and ${name}` : "topic"]), by.value);
     [form.hidden, box.hidden, labels[2].hidden, labels[3].hidden] = [false, !lines.length, names.length < 2, !past.field || by.length < 2];
-    numbers.draw(lines);
+    numbers.draw(lines, untilMs);
     update(caption, past.all && extremes(past, tenant, /[+#]/.test(filter)));
     update(said, el("p.count", remarks(past, lines), goesOn ? " Reading …" :
       past.more && el("button.link", {type: "button", onclick: () => attempt(readChart)}, "Read earlier ones")));
@@ -121,13 +124,16 @@ export function history(filter, tenant, signal) {
   const begin = () => {
     labels[0].hidden = labels[1].hidden = range.value !== "";
     const [since, until] = range.value ? [range.value] : ends.map((one) => one.value && new Date(one.value).toISOString());
-    now = {query: {filter, tenant, since, until}, past: new Reduced(), rows: []};
+    // The axis goes on to the present, so that a device that has fallen silent leaves a gap, too.
+    const untilMs = range.value && range.value !== "earliest" ? Date.now() : 0;
+    now = {query: {filter, tenant, since, until}, untilMs, past: new Reduced(), rows: []};
     return attempt(readList, readChart);
   };
   const form = el("div.filters", {hidden: true, onchange: begin}, el("label", "Time", range), labels, el("button", {type: "button", onclick: begin}, "Refresh"));
   repeat(kEveryMs, signal, said, async () => {
     const isCheap = now?.past.pages.length <= 1 && now.past.total("messages") <= kFollowedMax;
-    if (!now || (isCheap && range.value && !now.isBusy && !now.lacksStream && now.rows.length <= kListed)) await begin();
+    const isInUse = listed.querySelector("details[open]");  // new rows would push an open tree away
+    if (!now || (isCheap && !isInUse && range.value && !now.isBusy && !now.lacksStream && now.rows.length <= kListed)) await begin();
   });
   return el("section.history", el("h2", "History"), form, box, said, listed);
 }

@@ -34,7 +34,7 @@ export function show(page, {kind = "", until = "", after}, signal) {
       ["Time", (one) => time(one.at_ms), "time"],
       ["Node", (one) => one.node, "time"],
       ["Kind", (one) => el(`span.state.${colourOfEntry(one)}`, one.kind)],
-      ["What", textOf],
+      ["What", textOf, "whole"],
     ], entries, {label: "Journal"}),
     next && el("p.count", el("a", {href: to("journal", {kind, until, after: next})}, "Older entries"))];
   });

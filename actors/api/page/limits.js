@@ -5,7 +5,7 @@ import {reloading} from "./manage.js";
 import {problemBox} from "./problems.js";
 import {count} from "./words.js";
 
-const isUnlimited = ({name, value}) => value > Number.MAX_SAFE_INTEGER || (value === 0 && name.startsWith("Total"));
+const isUnlimited = ({name, value}) => value > Number.MAX_SAFE_INTEGER || (Number(value) === 0 && name.startsWith("Total"));
 const value = (one) => (isUnlimited(one) ? "no limit" : count(one.value));
 const kColumns = [["Name", (one) => one.name], ["Value", value, "number"]];
 

@@ -5,6 +5,7 @@ import {missing} from "./clients.js";
 import {el, table} from "./dom.js";
 import {apiSection} from "./http.js";
 import {action, actionColumn, reloading, state} from "./manage.js";
+import {sorted} from "./order.js";
 import {duration, nodeName, time} from "./words.js";
 
 const kSoonS = 30 * 86400;  // for the end of a certificate
@@ -41,12 +42,12 @@ export function show(page, _, signal) {
       ["Version", ({id}) => versions.nodes.find((one) => one.node === id)?.version ?? "–"],
       ["Serves since", (one) => (one.epoch ? time(one.epoch) : "–"), "time"],
       ...(status.nodes.length > 1 ? actionColumn((one) => drain(one, reload)) : []),
-    ], status.nodes, {label: "Nodes"}),
+    ], sorted(status.nodes), {label: "Nodes"}),
     el("h2", "Listeners"), table([
       ["Address", (one) => one.address], node,
       ["Protocol", (one) => one.protocol + (one.tls ? " over TLS" : "") + (one.proxy ? ", behind a proxy" : "")],
       ["Certificate", certificate],
-    ], listeners.sort((a, b) => node[1](a).localeCompare(node[1](b))), {label: "Listeners"}),
+    ], sorted(listeners, node[1]), {label: "Listeners"}),
     backupsSection(backups, status), apiSection(stats, status)];
   });
 }

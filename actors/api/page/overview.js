@@ -2,6 +2,7 @@
 import {ask} from "./api.js";
 import {el, explained, table, tabs, to, update} from "./dom.js";
 import {repeat} from "./manage.js";
+import {sorted} from "./order.js";
 import {problemBox} from "./problems.js";
 import {chart, kCounters, readPast} from "./timeline.js";
 import {count, duration, nodeName, rate, size} from "./words.js";
@@ -72,7 +73,7 @@ function nodeTable(status, stats) {
     ["CPU", of((one) => (one.speed.cpu === null ? "–" : `${one.speed.cpu.toFixed(0)} %`)), "number"],
     ["Memory", of((one) => size(one.memory_bytes)), "number"],
     ["Up for", of((one) => duration(one.uptime_s)), "number"],
-  ], status.nodes, {label: "Nodes"});
+  ], sorted(status.nodes), {label: "Nodes"});
 }
 
 /** A node that waits for its cluster knows its status only. */

@@ -1,10 +1,13 @@
 // Merges the pages of /api/chart, and draws them: a line for the mean, and a band from minimum to maximum.
 import {colour, el, paint} from "./dom.js";
+import {natural} from "./order.js";
 import {count, time} from "./words.js";
 
 export const kSteps = 800;
 const kSeries = 8;  // as on the node
-const kTicksS = [1, 5, 15, 60, 300, 900, 1800, 3600, 10800, 21600, 43200, 86400, 172800, 604800, 2592000, 31536000];
+const kGapFactor = 2.5;  // one reading that is late or lost is no gap
+const kNeighbours = 7;
+const kTicksS = [1, 5, 15, 30, 60, 120, 300, 900, 1800, 3600, 10800, 21600, 43200, 86400, 172800, 604800, 2592000, 31536000];
 const kColours = ["#4f7be8", "#c2519c", "#6a9a23", "#8b6be0", "#d9534f", "#2aa3c9"];
 
 const digits = new Intl.NumberFormat("en", {maximumSignificantDigits: 9, maximumFractionDigits: 0, roundingPriority: "morePrecision"});
@@ -59,7 +62,7 @@ export class Reduced {
     const keyOf = (one) => `${one.topic}\0${one.label}`;
     const parts = this.pages.flatMap((page) => page.series);
     const first = [...new Set(parts.filter((one) => one.topic).map(keyOf))].sort(byBytes).slice(0, kSeries);
-    const lines = new Map([...first, ""].map((key) => [key, new Map()]));
+    const lines = new Map([...first.sort(natural), ""].map((key) => [key, new Map()]));
     for (const one of parts) {
       const steps = lines.get(keyOf(one)) ?? lines.get("");
       for (const point of one.points) {
@@ -74,7 +77,7 @@ export class Reduced {
 
 /** At round times of the browser's zone. */
 function placeTicks(axis) {
-  const most = Math.max(3, axis.chart.width / 85);
+  const most = Math.max(4.5, axis.chart.width / 85);
   const stepMs = 1000 * (kTicksS.find((one) => (axis.max - axis.min) / 1000 / one <= most) ?? kTicksS.at(-1));
   const zoneMs = new Date(axis.max).getTimezoneOffset() * 60000;
   axis.ticks = [];
@@ -87,14 +90,24 @@ function tickText(ms, i, ticks) {
   return ticks[i].stepMs < 60000 ? clock : clock.slice(0, 5);
 }
 
-function datasetsOf([name, points], i) {
+/** Inserts a point without a value into each pause that is much longer than the usual ones before and after it.
+    So a device that changes its rate keeps its line. */
+export function withGaps(points) {
+  const pauses = points.slice(1).map((one, at) => one.x - points[at].x);
+  const median = (from, to) => ((some) => some[(some.length - 1) >> 1] ?? 0)(pauses.slice(Math.max(0, from), to).sort((a, b) => a - b));
+  return points.flatMap((one, at) => {
+    const usual = Math.max(median(at - kNeighbours, at), median(at + 1, at + 1 + kNeighbours));
+    return usual && pauses[at] > kGapFactor * usual ? [one, {x: one.x + pauses[at] / 2, count: 0}] : [one];
+  });
+}
+
+function datasetsOf([name, readings], i) {
   const hue = !name ? colour("--soft") : i < 2 ? colour(["--one", "--two"][i]) : kColours[i - 2];
-  const gaps = points.slice(1).map((one, at) => one.x - points[at].x).sort((a, b) => a - b);
-  const isDense = points.length > 60;
-  const spanGaps = isDense ? Math.max(10 * gaps[gaps.length >> 1], (points.at(-1).x - points[0].x) / 20) : Infinity;  // no line crosses a silence
-  const isAlone = (one, at) => !(one.x - points[at - 1]?.x <= spanGaps || points[at + 1]?.x - one.x <= spanGaps);
-  const set = (part, more) => ({label: name || "all others", part, data: points.map((one) => ({...one, y: one[part]})), spanGaps, clip: false,
-    pointRadius: points.map((one, at) => (isAlone(one, at) || (!isDense && part === "mean") ? 2.5 : 0)),
+  const points = withGaps(readings);
+  const isDense = readings.length > 60;
+  const isAlone = (at) => !points[at - 1]?.count && !points[at + 1]?.count;
+  const set = (part, more) => ({label: name || "all others", part, data: points.map((one) => ({...one, y: one[part] ?? null})), clip: false,
+    pointRadius: points.map((_, at) => (isAlone(at) || (!isDense && part === "mean") ? 2.5 : 0)), borderCapStyle: "round",
     borderJoinStyle: "round", borderWidth: 1, borderColor: `${hue}70`, backgroundColor: `${hue}28`, ...more});
   return [set("mean", {borderWidth: 2, borderColor: hue, backgroundColor: hue}), set("min"), set("max", {fill: "-1"})];
 }
@@ -123,7 +136,7 @@ function selection(canvas, chart, zoom) {
   return band;
 }
 
-/** Returns {box, draw}; draw() takes Reduced.lines(). */
+/** Returns {box, draw}; draw() takes Reduced.lines(), and a time that the axis must reach. */
 export function plot(signal, zoom) {
   const canvas = el("canvas", {role: "img", "aria-label": "Numbers of the past messages"});
   const box = el("div.canvas", canvas);
@@ -155,9 +168,9 @@ export function plot(signal, zoom) {
   });
   box.append(selection(canvas, made, zoom));
   signal.addEventListener("abort", () => made.destroy());
-  return {box, draw: (lines) => {
+  return {box, draw: (lines, untilMs) => {
     const times = lines.flatMap(([, points]) => [points[0].x, points.at(-1).x]);
-    const [min, max] = times.length ? [Math.min(...times), Math.max(...times)] : [0, 0];
+    const [min, max] = times.length ? [Math.min(...times), Math.max(...times, untilMs)] : [0, 0];
     const marginMs = max - min < 2000 ? 1000 : 0;
     Object.assign(made.options.scales.x, {min: min - marginMs, max: max + marginMs});
     made.options.plugins.legend.display = lines.length > 1 || hidden.size > 0;

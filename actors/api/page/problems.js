@@ -1,7 +1,9 @@
 // The list of problems, and the reference entry of each kind.
 import {ask, ownTenant} from "./api.js";
+import {docsLink} from "./docs.js";
 import {el, empty, facts, notice, to, withCode} from "./dom.js";
 import {action, reloading, repeat} from "./manage.js";
+import {sorted} from "./order.js";
 import {clientName, plural, time} from "./words.js";
 
 const kMuteTimes = [["1h", "an hour"], ["12h", "12 hours"], ["1d", "a day"], ["7d", "a week"]];
@@ -37,7 +39,8 @@ function problemList({problems, more}) {
   return el("ul.problems", [...boxes.values()].map(([first, ...rest]) =>
     el("li", {class: first.muted_until_ms ? "muted" : colourOf(first.severity)},
       el("p", el("a", {href: to("problem", {kind: first.kind})}, `${titleOf(first.kind)} (${first.severity})`), ` ${first.effect}`),
-      [first, ...rest].map(subjectLine), el("p.advice", withCode(first.advice)))),
+      sorted([first, ...rest], (one) => one.subject).map(subjectLine),
+      el("p.advice", withCode(first.advice), " ", docsLink("problem", "Read more", first.kind)))),
   more && el("li", withCode("There are more; `skald ctl problems --limit 1000` lists them.")));
 }
 
@@ -53,7 +56,7 @@ export function problemBox(signal) {
 
 export function show(page, {kind}, signal) {
   reloading(page, signal, async () => (await ask("explain", {kind}, signal)).kinds.flatMap((one) => [
-    el("h1", titleOf(one.kind)),
-    el("p", `This ${one.severity} is listed ${one.listed}. Its subject is ${one.subject}.`),
+    el("p.back", el("a", {href: "#/"}, "All problems")), el("h1", titleOf(one.kind)),
+    el("p", `This ${one.severity} is listed ${one.listed}. Its subject is ${one.subject}. `, docsLink("problem", "Read more", one.kind)),
     facts([["What users notice", one.effect], ["How to confirm it", withCode(one.check)], ["What to do", withCode(one.advice)]])]));
 }

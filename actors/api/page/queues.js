@@ -4,6 +4,7 @@ import {el, empty, facts, notice, table, to} from "./dom.js";
 import {clientName, count, counted, duration, kOwnIds, nodeName, ownName, plural, size, time} from "./words.js";
 import {clientLink, messages, missing} from "./clients.js";
 import {meter, repeat} from "./manage.js";
+import {sorted} from "./order.js";
 import {confirmed} from "./plan.js";
 
 const kEveryMs = 2000;
@@ -51,7 +52,7 @@ function single(answer, status, button) {
     ["Node", (one) => nodeName(status, one.node)],
     ["Holds", (one) => count(one.claims), "number"],
     ["May hold", (one) => count(one.credit), "number"],
-  ], answer.consumers, {label: "Consumers"}) : empty("None."),
+  ], sorted(answer.consumers, (one) => one.client), {label: "Consumers"}) : empty("None."),
   ...(answer.held.length ? [el("h2", "Held messages"), messages(answer.held, "Held messages", false, more)] : []),
   el("h2", "Waiting messages"),
   answer.messages.length ? messages(answer.messages, "Waiting messages", false, more) : empty("None."),

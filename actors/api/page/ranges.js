@@ -1,6 +1,7 @@
 // Who keeps what: keys over nodes. Each column is a range of keys, each row a node.
 import {ask, mayOperate} from "./api.js";
 import {el, empty, facts, notice} from "./dom.js";
+import {natural, sorted} from "./order.js";
 import {confirmed} from "./plan.js";
 import {count, kStores, nodeName, plural, rate, size} from "./words.js";
 
@@ -19,7 +20,7 @@ const kRoles = {leader: "leads", voter: "has a copy with a vote", learner: "has 
 
 const kMoves = {incoming: "is about to get a vote", outgoing: "is about to lose its vote"};
 
-const names = (status, nodes) => nodes.map((node) => nodeName(status, node)).sort().join(", ") || "–";
+const names = (status, nodes) => nodes.map((node) => nodeName(status, node)).sort(natural).join(", ") || "–";
 
 /** Leaders report the sizes of inbox ranges. For the other stores, this node's copy stands for all. */
 const bytes = (range) => (range.store === "inbox" ? range.stored_bytes : range.bytes);
@@ -59,7 +60,7 @@ function picture(store, status, selected, choose) {
   const moves = ranges.map((range, at) => movement(status, range) && `range ${at + 1} ${movement(status, range)}`).filter(Boolean);
   return el(ranges.length > kWideMax ? "section.keys.many" : "section.keys", el("h2", title),
     el("div.scroll", el("table", {"aria-label": title}, el("thead", head),
-      el("tbody", status.nodes.map((node) => row(node, ranges, status))))),
+      el("tbody", sorted(status.nodes).map((node) => row(node, ranges, status))))),
     el("p.hint", about), moves.length > 0 && el("p", `Moving: ${moves.join("; ")}.`));
 }
 

@@ -1,6 +1,7 @@
 // Commands to one client, and their receipts.
 import {ask, command, mayOperate, mayWatch} from "./api.js";
 import {el, empty, notice, table} from "./dom.js";
+import {payload} from "./payload.js";
 import {time} from "./words.js";
 
 const kEveryMs = 2000;
@@ -10,15 +11,15 @@ const kKinds = {acknowledged: "good", queued: "", unknown: "warn", cancelled: ""
 function sender(name, done) {
   const text = (id, placeholder = "") => el("input", {type: "text", id, placeholder, spellcheck: "false"});
   const topic = text("send-topic");
-  const payload = text("send-payload");
+  const content = text("send-payload");
   const response = text("send-response", "none");
   const expiry = el("select", {id: "send-expiry"}, [[60, "a minute"], [3600, "an hour"], [86400, "a day"], [604800, "a week"]]
     .map(([value, title]) => el("option", {value: String(value), selected: value === 3600}, title)));
   return el("form.filters", {onsubmit: (event) => {
     event.preventDefault();
-    done(command("send", {...name, topic: topic.value, payload: payload.value, expiry_s: Number(expiry.value),
+    done(command("send", {...name, topic: topic.value, payload: content.value, expiry_s: Number(expiry.value),
       response_topic: response.value}));
-  }}, el("label", "Topic", topic), el("label", "Payload", payload), el("label", "Response topic", response),
+  }}, el("label", "Topic", topic), el("label", "Payload", content), el("label", "Response topic", response),
   el("label", "Expires in", expiry), el("button.primary", {type: "submit"}, "Send"));
 }
 
@@ -39,7 +40,7 @@ export function receipts({tenant, id}, signal) {
     ["Id", (one) => one.id],
     ["Topic", (one) => el("code", one.topic)],
     ["State", (one) => el("span", el("span", {class: `state ${kKinds[one.state] ?? "bad"}`}, one.state), `: ${one.reason}`)],
-    ["Answer", (one) => (one.answered ? el("code.payload", answers.get(one.id) ?? "yes") : "–")],
+    ["Answer", (one) => (one.answered ? payload({topic: one.id, payload: answers.get(one.id) ?? "yes"}) : "–"), "whole"],
     ["Action", (one) => cancel(one) || "–"],
   ], rows, {label: "Receipts"}));
   const load = async () => {
@@ -47,7 +48,7 @@ export function receipts({tenant, id}, signal) {
     try {
       const rows = (await ask("receipt", name, signal)).receipts.slice(0, kShown);
       for (const one of rows.filter((row) => row.answered && mayWatch() && !answers.has(row.id))) {
-        answers.set(one.id, (await ask("receipt", {...name, id: one.id}, signal)).receipts[0].payload.slice(0, 256));
+        answers.set(one.id, (await ask("receipt", {...name, id: one.id}, signal)).receipts[0].payload);
       }
       if (mayOperate() && !form.firstChild) form.append(sender(name, after));
       // A needless redraw would take the focus from a button.

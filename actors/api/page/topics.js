@@ -4,12 +4,15 @@ import {clearRetained} from "./cleaning.js";
 import {el, empty, notice, table, to, update} from "./dom.js";
 import {history} from "./history.js";
 import {repeat} from "./manage.js";
+import {natural, sorted} from "./order.js";
+import {payload} from "./payload.js";
 import {confirmed} from "./plan.js";
 import {Tree} from "./tree.js";
-import {count, nodeName, payloadText, plural, size, time} from "./words.js";
+import {count, nodeName, plural, size, time} from "./words.js";
 import {clientLink, messages, missing} from "./clients.js";
 
 const kShown = 100;  // live messages
+const kRetained = 10;
 
 const hasWildcard = (text) => /[+#]/.test(text);
 
@@ -25,7 +28,7 @@ function receivers(answer, status, tenant) {
     ["Group", (one) => one.group || "–"],
     ["Node", (one) => nodeName(status, one.node)],
     ["QoS", (one) => one.qos, "number"],
-  ], rows, {label: "Receivers"}),
+  ], sorted(rows, (one) => one.client), {label: "Receivers"}),
   groups && el("p.count", "One member of each group gets a message."),
   answer.more && el("p.count", `The first ${count(answer.receivers.length)}.`));
 }
@@ -97,7 +100,7 @@ function live(topic, tenant, signal) {
 
 function publisher(topic, tenant, done) {
   const target = el("input", {id: "target", value: topic, required: true, spellcheck: "false", autocapitalize: "off", placeholder: "sensors/kitchen"});
-  const payload = el("textarea.code", {id: "payload", rows: "2", spellcheck: "false", placeholder: '{"celsius": 21.5}'});
+  const text = el("textarea.code", {id: "payload", rows: "2", spellcheck: "false", placeholder: '{"celsius": 21.5}'});
   const qos = el("select", {id: "qos"}, [0, 1, 2].map((level) =>
     el("option", {value: String(level), selected: level === 1}, String(level))));
   const retain = el("input", {type: "checkbox", id: "retain"});
@@ -105,7 +108,7 @@ function publisher(topic, tenant, done) {
   return el("details", {open: !topic}, el("summary", "Publish a message"), el("form.publish", {onsubmit: async (event) => {
     event.preventDefault();
     try {
-      const answer = await command("publish", {tenant, topic: target.value, payload: payload.value, qos: Number(qos.value),
+      const answer = await command("publish", {tenant, topic: target.value, payload: text.value, qos: Number(qos.value),
         retain: retain.checked});
       result.replaceChildren(notice(`Done: ${answer.text}.`, "good"));
       done();
@@ -113,7 +116,7 @@ function publisher(topic, tenant, done) {
       result.replaceChildren(notice(error.message, "bad"));
     }
   }},
-  !topic && el("label.field", "Topic", target), el("label.field", "Payload", payload),
+  !topic && el("label.field", "Topic", target), el("label.field", "Payload", text),
   el("div.row", el("label", {for: "qos"}, "QoS"), qos, el("label", retain, " keep it for new subscribers"),
     el("button.primary", {type: "submit"}, "Publish")), result));
 }
@@ -123,8 +126,9 @@ function kept(answer, topic, tenant, done, fail) {
   const exact = !hasWildcard(topic) && mayOperate();
   const clear = () => confirmed("Remove the retained message?", `New subscribers of ${topic} will not get it any more.`,
     "Remove", "publish", {tenant, topic, payload: "", qos: 1, retain: true}).then((outcome) => outcome && done(outcome), fail);
-  return el("div", messages(answer.messages, "Retained messages"),
-    answer.more && el("p.count", `The first ${count(answer.messages.length)}.`),
+  return el("div", messages(sorted(answer.messages, (one) => one.topic).slice(0, kRetained), "Retained messages"),
+    (answer.more || answer.messages.length > kRetained) &&
+      el("p.count", `${Math.min(kRetained, answer.messages.length)} of ${answer.more ? "more than " : ""}${count(answer.messages.length)}. Choose a topic to see its message.`),
     exact && el("div.actions", el("button", {type: "button", onclick: clear}, "Remove")));
 }
 
@@ -132,7 +136,7 @@ function lastValue(topic, tenant, signal) {
   const box = el("div");
   repeat(2000, signal, box, async () => {
     const [one] = (await ask("latest", {filter: topic, tenant}, signal)).messages;
-    update(box, one && el("div.card.last", one.payload && el(`code.payload.${one.bytes > 24 ? "long" : "short"}`, payloadText(one, 1000)),
+    update(box, one && el("div.card.last", one.payload && payload(one, true),
       el("p.hint", `${size(one.bytes)} at ${time(one.received_ms)}, from `, clientLink(tenant, one.client))));
   });
   return box;
@@ -145,7 +149,7 @@ function detail(topic, tenant, signal, tree) {
   const load = async () => {
     error.replaceChildren();
     const [status, retainedNow, route] = await Promise.all([askNodes(signal),
-      ask("retained", {filter: topic || "#", tenant, limit: 10}, signal), isExact && ask("route", {topic, tenant, limit: 200}, signal)]);
+      ask("retained", {filter: topic || "#", tenant, limit: 250}, signal), isExact && ask("route", {topic, tenant, limit: 200}, signal)]);
     retained.replaceChildren(kept(retainedNow, topic || "#", tenant, changed, fail));
     if (route) update(routes, el("h2", "Who gets a message"), missing(route.scope, status), receivers(route, status, tenant));
   };
@@ -167,14 +171,14 @@ function detail(topic, tenant, signal, tree) {
 function searchForm(tree, tenant, signal) {
   let timer;
   const field = el("input", {type: "search", id: "topic", "aria-label": "Topic", spellcheck: "false", autocapitalize: "off", autocomplete: "off",
-    placeholder: "Search, or enter a filter", oninput: () => {
+    placeholder: "Topic, or filter with + and #", oninput: () => {
       clearTimeout(timer);
       timer = setTimeout(() => tree.search(hasWildcard(field.value) ? "" : field.value), 250);
     }});
   const names = el("datalist", {id: "tenants"});
   const owner = el("input", {id: "tenant", value: tenant, list: "tenants", "aria-label": "Tenant", placeholder: "Tenant", hidden: Boolean(ownTenant()),
     onchange: () => location.assign(to("topics", {tenant: owner.value}))});
-  ask("tenants", {}, signal).then(({tenants}) => names.append(...tenants.map((one) => el("option", one.name))), () => {});
+  ask("tenants", {}, signal).then(({tenants}) => names.append(...tenants.map((one) => one.name).sort(natural).map((name) => el("option", name))), () => {});
   return el("div.finder", el("form", {role: "search", onsubmit: (event) => {
     event.preventDefault();
     location.hash = to("topics", {topic: field.value, tenant});

@@ -4,12 +4,14 @@ import {ask, askNodes} from "./api.js";
 import {missing} from "./clients.js";
 import {el, empty, notice, to, update} from "./dom.js";
 import {repeat} from "./manage.js";
+import {kBatch, natural} from "./order.js";
 import {count, hourly, payloadText, time} from "./words.js";
 
 const kEveryMs = 2000;
 const kQuietEveryMs = 30000;  // for the topics without recent messages
 const kRetainedEveryMs = 600000;  // the node walks through all of a branch, and logs that
-const kLimits = [50, 250, 1000];  // rows of a branch, after each "Show more"
+const kRowEveryMs = 10;  // a branch with many rows is read less often
+const kLimits = [50, 250, kBatch];  // rows of a branch, after each "Show more"
 const kOpenedAtFirst = 6;  // branches, among few siblings
 const kRetainedPages = 8;
 
@@ -49,6 +51,7 @@ class Branch {
   rows = new Map();
   cache = {};
   size = 0;  // in kLimits
+  known = 0;  // rows, whether shown or not
   list = el("ul.tree");
   note = el("div");
   box = el("div", this.list, this.note);
@@ -63,10 +66,10 @@ class Branch {
   }
 
   /** Each further page skips the rest of a branch, so that a large one does not hide its siblings. */
-  async readRetained(limit) {
+  async readRetained() {
     const found = new Map();
     let more = true;
-    for (let pages = 0, after = ""; more && pages < (this.contains ? 1 : kRetainedPages) && found.size <= limit; ++pages) {
+    for (let pages = 0, after = ""; more && pages < (this.contains ? 1 : kRetainedPages) && found.size <= kBatch; ++pages) {
       const answer = await this.tree.ask("retained", {filter: `${this.prefix}#`, after, limit: this.contains ? 1000 : 250});
       for (const one of answer.messages) {
         if (!one.topic.startsWith(this.prefix)) continue;  // a/# also matches a
@@ -90,15 +93,17 @@ class Branch {
   async read() {
     const {tree, prefix, contains} = this;
     const limit = kLimits[this.size];
-    const rates = (last) => (contains ? {topics: []} : tree.ask("topics", {prefix, last, limit, by: "name"}));
+    const rates = (last) => (contains ? {topics: []} : tree.ask("topics", {prefix, last, limit: kBatch, by: "name"}));
     const [hour, retained] = await Promise.all([this.cached("hour", kQuietEveryMs, () => rates("1h")),
-      this.cached("retained", kRetainedEveryMs, () => this.readRetained(limit))]);
-    const [minute, latest] = await Promise.all([rates("1m"), tree.ask("latest", {filter: contains ? "#" : `${prefix}+`, contains, limit, by: "name"})]);
+      this.cached("retained", kRetainedEveryMs, () => this.readRetained())]);
+    const [minute, latest] = await this.cached("now", this.known > kEveryMs / kRowEveryMs ? this.known * kRowEveryMs : -1, () =>
+      Promise.all([rates("1m"), tree.ask("latest", {filter: contains ? "#" : `${prefix}+`, contains, limit: kBatch, by: "name"})]));
     const all = new Map([...retained.found].map(([name, message]) => [name, {message}]));
     for (const message of latest.messages) all.set(message.topic, {message, lastMs: message.received_ms});
     for (const one of hour.topics) all.set(one.name, {...all.get(one.name), lastMs: one.last_ms});
     for (const one of minute.topics) all.set(one.name, {...all.get(one.name), perHour: one.messages_per_hour});
-    this.draw(all, limit, all.size > limit || [hour, retained, minute, latest].some((one) => one.more));
+    this.known = all.size;
+    this.draw(all, limit, [hour, retained, minute, latest].some((one) => one.more));
     for (const row of [...this.rows.values()]) {
       if (row.isOpen) await row.below.readNow();
     }
@@ -109,9 +114,9 @@ class Branch {
     return this.read().catch((error) => update(this.note, notice(error.message, "bad")));
   }
 
-  draw(all, limit, hasMore) {
+  draw(all, limit, isCut) {
     const {tree, prefix, contains} = this;
-    const names = [...all.keys()].filter((name) => !name.startsWith("$")).sort().slice(0, limit);
+    const names = [...all.keys()].filter((name) => !name.startsWith("$")).sort(natural).slice(0, limit);
     for (const [name, row] of this.rows) {
       if (!names.includes(name) && this.rows.delete(name)) row.box.remove();
     }
@@ -128,12 +133,12 @@ class Branch {
     this.mark();
     const grow = () => {
       this.size = Math.min(this.size + 1, kLimits.length - 1);
-      ++tree.version;
       this.readNow();
     };
     update(this.note, !names.length && empty(contains ? "No recent topic has this text." : "No topic yet. Each appears here with its first message."),
-      hasMore && el("p.count", all.size < limit ? "Retained topics may be missing; enter one in full." : `The first ${count(names.length)}; search for others. `,
-        all.size >= limit && limit < kLimits.at(-1) && el("button.link", {type: "button", onclick: grow}, "Show more")));
+      (isCut || all.size > limit) && el("p.count", all.size > limit && `The first ${count(names.length)} of ${count(all.size)}. `,
+        isCut && "More topics may exist, also between these; search for them. ",
+        all.size > limit && limit < kLimits.at(-1) && el("button.link", {type: "button", onclick: grow}, "Show more")));
   }
 
   mark() {

@@ -1,13 +1,14 @@
 // Shows what a rule or sink would make of recent real messages, while it is written. Nothing is sent.
 import {ask, command} from "./api.js";
 import {el, empty, notice, update} from "./dom.js";
-import {payloadText, sentence} from "./words.js";
+import {payload} from "./payload.js";
+import {sentence} from "./words.js";
 
 const kSamples = 5;
 const kPauseMs = 300;  // after the last key
 
-const bytesOf = ({payload, encoding}) =>
-  (encoding === "base64" ? Uint8Array.from(atob(payload), (one) => one.charCodeAt(0)) : new TextEncoder().encode(payload));
+const bytesOf = ({payload: text, encoding}) =>
+  (encoding === "base64" ? Uint8Array.from(atob(text), (one) => one.charCodeAt(0)) : new TextEncoder().encode(text));
 const hexOf = (message) => [...bytesOf(message)].map((byte) => byte.toString(16).padStart(2, "0")).join("");
 
 /** Whole messages: the last of some topics, and then those of a stream, or retained ones. */
@@ -43,7 +44,7 @@ export function trial(signal) {
       if (mine !== keys || signal.aborted) break;
       const [text, kind] = await command("sink", {topic: one.topic, payload: hexOf(one), hex: true, with: settings})
         .then((done) => [done.text, done.text.startsWith("(no ") ? "soft" : "good"], (error) => [error.message, "bad"]);
-      cards.push(el("div.sample", el("code.from", one.topic), el("code.payload", payloadText(one, 600)), el(`code.payload.result.${kind}`, text)));
+      cards.push(el("div.sample", el("code.from", one.topic), payload(one), el(`code.payload.result.${kind}`, text)));
     }
     return cards;
   };

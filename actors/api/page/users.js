@@ -3,6 +3,7 @@ import {ask, ownTenant} from "./api.js";
 import {purgeTenant} from "./cleaning.js";
 import {el, empty, table, to} from "./dom.js";
 import {action, actionColumn, reloading, state} from "./manage.js";
+import {kBatch, paged, sorted} from "./order.js";
 import {count, duration, time} from "./words.js";
 
 const kName = {name: "name", title: "Name", required: true};
@@ -60,7 +61,7 @@ const kLists = {
       toggle("user", one, then), remove("user", one, "Its clients are closed and kept out.", then)]),
   ]],
   roles: (then) => [[adder("Set role", "role-set", [kName, kRules], then)], [
-    ["Role", (one) => one.name], ["Rules", (one) => el("code.payload.rules", one.rules.trim())],
+    ["Role", (one) => one.name], ["Rules", (one) => el("code.payload", one.rules.trim()), "whole"],
     ...actionColumn(({name, rules}) => [
       action("Change", {title: `Change ${name}`, fields: [{...kRules, value: rules}],
         request: (values) => ["role-set", {name, ...values}]}, then),
@@ -89,7 +90,7 @@ const kLists = {
 
 export const lists = () => (ownTenant() ? ["users", "denials"] : Object.keys(kLists));
 
-export function show(page, {list: wanted, prefix = "", after}, signal) {
+export function show(page, {list: wanted, prefix = "", after, from}, signal) {
   const list = lists().includes(wanted) ? wanted : "users";
   const title = (name) => name[0].toUpperCase() + name.slice(1);
   page.append(el("h1", title(list)));
@@ -99,10 +100,11 @@ export function show(page, {list: wanted, prefix = "", after}, signal) {
     location.hash = to("users", {list, prefix: field.value});
   }}, field, el("button", "Search"));
   reloading(page, signal, async (reload) => {
-    const answer = await ask(list, search ? {prefix, after, limit: 50} : {}, signal);
-    const rows = answer[list];
+    const answer = await ask(list, search ? {prefix, after, limit: kBatch} : {}, signal);
+    const all = answer[list];
+    const [rows, pages] = paged(list === "denials" ? all : sorted(all, (one) => short(one.name)), {noun: list.slice(0, -1), from,
+      next: search && answer.more && {after: all.at(-1).name}, isLater: after, link: (next) => to("users", {list, prefix, after, ...next})});
     const [buttons, columns] = kLists[list](reload);
-    return [el("div.tools", buttons, search), rows.length ? table(columns, rows, {label: title(list)}) : empty(`No ${list}.`),
-      search && answer.more && el("p.count", el("a", {href: to("users", {list, prefix, after: rows.at(-1).name})}, "Next page"))];
+    return [el("div.tools", buttons, search), rows.length ? table(columns, rows, {label: title(list)}) : empty(`No ${list}.`), pages];
   });
 }

@@ -5,7 +5,7 @@ const short = new Intl.NumberFormat("en", {maximumFractionDigits: 1});
 
 export const count = (value) => whole.format(value);
 
-export const plural = (value, one, many = one + "s") => `${count(value)} ${value === 1 ? one : many}`;
+export const plural = (value, one, many = one + "s") => `${count(value)} ${Number(value) === 1 ? one : many}`;
 
 export function rate(value) {
   if (value == null) return "–";

@@ -58,7 +58,7 @@ def shows(page, selector, *texts):
 
 def drawn(page):
     """For each line: the number of its readings, and the lowest and highest point of its band."""
-    sets = page.run(f"{SETS}.map((set) => [set.label, set.data])")
+    sets = page.run(f"{SETS}.map((set) => [set.label, set.data.filter((one) => one.count)])")
     return {name: (sum(one["count"] for one in mean), min(one["y"] for one in low),
                    max(one["y"] for one in high))
             for (name, mean), (_, low), (_, high) in zip(sets[::3], sets[1::3], sets[2::3])}

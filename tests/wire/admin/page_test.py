@@ -277,6 +277,8 @@ def test_an_expired_file_is_a_problem_with_a_reference_and_an_entry_in_the_journ
         with Served(more=more) as broker, Chromium() as page:
             log_in(page, broker, broker.token)
             page.until("document.querySelector('.problems .bad')?.innerText.includes('expired')")
+            check(page.run("document.querySelector('.problems .bad .docs').href")
+                  .endswith("/reference/problems/#certificate_expired"), "a link to its place")
             page.run("document.querySelector('.problems .bad a').click()")
             page.until("document.body.innerText.includes('openssl x509')")
             page.run("location.hash = '#/journal?kind=problem'")

@@ -77,7 +77,8 @@ def test_large_ranges_are_drawn_whole():
         log_in(page, broker, broker.watcher_token)
         look_at(page, "s/day", "86,400 messages")
         equal(drawn(page), {"s/day": (86_400, 20, 99)})
-        check(page.run(f"{SETS}[0].data.length") <= 802, "the node has reduced them")
+        check(page.run(f"{SETS}[0].data.filter((one) => one.count).length") <= 802,
+              "the node has reduced them")
 
         # These exceed the budget of a request, and each page has other topics.
         for at in range(100, 600):
