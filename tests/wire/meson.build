@@ -32,7 +32,7 @@ wire_tests = {
               'start_clock_test', 'twelve_years_test',
               'units_test', 'late_network_test', 'init_test', 'init_nodes_test'],
   'admin': ['ctl_test', 'ctl_commands_test', 'console_test', 'trace_test', 'monitor_test',
-            'topics_page_test', 'flows_page_test',
+            'topics_page_test', 'flows_page_test', 'fleet_page_test',
             'backends_test', 'traffic_test', 'story_test', 'support_page_test', 'ctl_url_test',
             'api_test', 'https_test', 'openapi_test', 'roles_test', 'page_test', 'actors_test',
             'declared_queues_test', 'tenant_tokens_test', 'cleaning_test', 'usage_test',
