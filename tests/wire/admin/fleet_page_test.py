@@ -208,7 +208,7 @@ def test_a_pause_is_a_gap_in_the_chart():
 
 
 def check_place(address, site):
-    """The site serves docs/X.md as X/, with an anchor for each heading."""
+    """The site serves each file of docs/ as a folder, with an anchor for each heading."""
     path, _, anchor = address.removeprefix(site).partition("#")
     file = pathlib.Path(ROOT, "docs", path.removesuffix("/") + ".md")
     check(address.startswith(site) and path.endswith("/") and file.exists(), f"no page {address}")
