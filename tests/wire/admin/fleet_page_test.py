@@ -149,7 +149,8 @@ def test_json_is_a_tree_that_keeps_its_shape():
 
         acked(device, "s", json.dumps(list(range(50_000))))
         shows(page, ".last", "200: 200", "Only the beginning of 330.9 KiB")
-        click(page, ".history button", "Refresh")
+        page.run("document.querySelector('.history .filters button').click()")
+        shows(page, ".history", "3 messages")  # only now do the rows stay in their place
         click(page, ".history td summary", "[0, 1")
         shows(page, ".history td .json", "998: 998", "Only the beginning")
         check(page.run("document.querySelectorAll('.history li').length") < 1100, "a bounded tree")
