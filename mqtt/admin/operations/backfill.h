@@ -14,20 +14,19 @@ namespace skald::admin {
 
 /// One page, or the sum of several. Times are in ms since 1970.
 struct Backfilled {
-  std::string stream;
-  bool dry_run = false;
-  std::uint64_t messages = 0;  ///< they are in the sink's queue now, unless it is a dry run
-  std::uint64_t first_ms = 0;  ///< the earliest receipt among them; 0: there is none
-  std::uint64_t last_ms = 0;
-  std::uint64_t until_ms = 0;  ///< the end of the whole backfill
-  // The messages that are left out:
-  std::uint64_t expired = 0;
-  std::uint64_t sparkplug = 0;
+  std::string stream;                ///< the stream that is read
+  bool dry_run = false;              ///< the messages were only counted
+  std::uint64_t messages = 0;        ///< the number of messages that this page has given the sink
+  std::uint64_t first_ms = 0;        ///< when the earliest of them came, in ms since 1970; 0: none
+  std::uint64_t last_ms = 0;         ///< when the latest of them came, in ms since 1970
+  std::uint64_t until_ms = 0;        ///< the end of the whole backfill, in ms since 1970
+  std::uint64_t expired = 0;         ///< messages that are left out because they have expired
+  std::uint64_t sparkplug = 0;       ///< Sparkplug messages that are left out
   std::vector<std::string> notes{};  ///< warnings for the operator
   std::string waits_for{};           ///< why this page has moved nothing
-  std::uint64_t pause_ms = 0;        ///< from the start of this request to that of the next
-  bool more = false;
-  std::string next{};  ///< pass as `after`
+  std::uint64_t pause_ms = 0;  ///< the time from the start of this request to that of the next
+  bool more = false;           ///< repeat the request to go on
+  std::string next{};          ///< pass it as `after` to get the next page
   SKALD_RECORD(stream, dry_run, messages, first_ms, last_ms, until_ms, expired, sparkplug, notes,
                waits_for, pause_ms, more, next)
 

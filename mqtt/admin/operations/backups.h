@@ -12,17 +12,17 @@ namespace skald::admin {
 
 /// The scheduled backups of one node. Times are in ms since 1970; 0: none.
 struct BackupInfo {
-  NodeId node;
-  /// "ok", "running", "failed" if the last try has failed, or "due" until the node begins one.
+  NodeId node;  ///< the node that makes the backups
+  /// One of "ok", "running", "failed" (the last try has), or "due" (until the node begins one).
   std::string state;
-  std::uint64_t interval_s = 0;
-  std::uint64_t last_ms = 0;  ///< when the newest verified backup began
-  std::string file;           ///< that backup, on the node's machine
-  std::uint64_t bytes = 0;
-  std::uint64_t kept = 0;  ///< number of files
-  std::uint64_t next_ms = 0;
-  std::uint64_t failures = 0;  ///< since the node's start
-  std::string error;           ///< why the last try has failed; empty if it has not
+  std::uint64_t interval_s = 0;  ///< the time from one backup to the next
+  std::uint64_t last_ms = 0;     ///< the start of the last good backup, in ms since 1970; 0: none
+  std::string file;              ///< that backup, on the node's machine
+  std::uint64_t bytes = 0;       ///< its size
+  std::uint64_t kept = 0;        ///< the number of backups that the node has
+  std::uint64_t next_ms = 0;     ///< when the next one is due, in ms since 1970
+  std::uint64_t failures = 0;    ///< the tries that have failed since the node's start
+  std::string error;             ///< why the last try has failed; empty if it has not
   /// While the node has the problem `data_missing`: the newest backup of the data that it lacks.
   std::string other_data;
   SKALD_RECORD(node, state, interval_s, last_ms, file, bytes, kept, next_ms, failures, error,
@@ -30,8 +30,8 @@ struct BackupInfo {
 };
 
 struct Backups {
-  Scope scope;
-  std::vector<BackupInfo> backups;  ///< only of the nodes that have a schedule
+  Scope scope;                      ///< the nodes that have answered
+  std::vector<BackupInfo> backups;  ///< one row for each node that has a schedule
   SKALD_RECORD(scope, backups)
 };
 

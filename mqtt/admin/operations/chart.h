@@ -11,36 +11,36 @@
 namespace skald::admin {
 
 struct ChartPoint {
-  std::uint64_t from_ms = 0;  ///< the beginning of its step, since 1970
-  std::uint64_t count = 0;
-  double min = 0;
-  double mean = 0;
-  double max = 0;
+  std::uint64_t from_ms = 0;  ///< the beginning of its step, in ms since 1970
+  std::uint64_t count = 0;    ///< the number of values in the step
+  double min = 0;             ///< the least of them
+  double mean = 0;            ///< their mean
+  double max = 0;             ///< the greatest of them
   SKALD_RECORD(from_ms, count, min, mean, max)
 };
 
 struct ChartSeries {
-  std::string topic;  ///< empty: all series that have no place of their own
-  std::string label;  ///< the value of the field `by`
-  std::vector<ChartPoint> points{};
+  std::string topic;                 ///< its topic; empty for the series that sums up all others
+  std::string label;                 ///< the values of the fields in `by`
+  std::vector<ChartPoint> points{};  ///< one for each step that has values
   SKALD_RECORD(topic, label, points)
 };
 
 struct ChartPage {
-  std::string stream{};
-  std::string field{};
-  std::uint64_t step_ms = 0;
-  std::vector<ChartSeries> series{};
-  std::uint64_t series_count = 0;
-  std::uint64_t messages = 0;
-  std::uint64_t without_field = 0;  ///< of those messages
-  std::string min_topic{};
-  std::string max_topic{};
+  std::string stream{};                ///< the stream that was read
+  std::string field{};                 ///< the number that is drawn
+  std::uint64_t step_ms = 0;           ///< the length of a step
+  std::vector<ChartSeries> series{};   ///< one for each topic and label
+  std::uint64_t series_count = 0;      ///< the number of series that were found
+  std::uint64_t messages = 0;          ///< the number of messages that were read
+  std::uint64_t without_field = 0;     ///< those of them that lack the number
+  std::string min_topic{};             ///< the topic of the least value
+  std::string max_topic{};             ///< the topic of the greatest value
   std::vector<std::string> numbers{};  ///< the fields that can be drawn
-  std::vector<std::string> texts{};    ///< the others
+  std::vector<std::string> texts{};    ///< the fields that are no numbers
   bool more_fields = false;            ///< these two lists are cut
-  bool more = false;
-  std::string next{};  ///< pass as `after`
+  bool more = false;                   ///< there are more rows
+  std::string next{};                  ///< pass it as `after` to get the next page
   SKALD_RECORD(stream, field, step_ms, series, series_count, messages, without_field, min_topic,
                max_topic, numbers, texts, more_fields, more, next)
 };

@@ -20,12 +20,12 @@ namespace skald::admin {
 
 /// The things deleted so far, or found by a dry run.
 struct Deleted {
-  std::string tenant;
-  bool dry_run = false;
-  std::uint64_t sessions = 0;
-  std::uint64_t messages = 0;  ///< in these sessions, and in queues
-  std::uint64_t retained = 0;
-  bool more = false;  ///< repeat the request to go on
+  std::string tenant;          ///< the tenant that was searched
+  bool dry_run = false;        ///< nothing was deleted; the numbers tell what would be
+  std::uint64_t sessions = 0;  ///< the sessions that were ended so far
+  std::uint64_t messages = 0;  ///< the messages in these sessions, and in queues
+  std::uint64_t retained = 0;  ///< the retained messages that were deleted so far
+  bool more = false;           ///< repeat the request to go on
   SKALD_RECORD(tenant, dry_run, sessions, messages, retained, more)
 };
 

@@ -23,27 +23,27 @@ namespace skald::admin {
 
 /// A client and its session.
 struct ClientInfo {
-  ClientName name;
-  std::string user;        ///< empty: anonymous
-  bool connected = false;  ///< if false, the fields from `node` to `state` are empty
+  ClientName name;         ///< its tenant and client id
+  std::string user;        ///< its user name; empty: anonymous
+  bool connected = false;  ///< it has a connection; otherwise the fields about that are empty
   NodeId node;             ///< the node that has the connection
-  std::string address;     ///< "192.0.2.7:41234"
-  std::string version;     ///< MQTT version: "3.1", "3.1.1" or "5"
-  std::uint64_t keep_alive_s = 0;
-  std::uint64_t silent_ms = 0;     ///< time since the client's last packet
-  std::uint64_t unsent_bytes = 0;  ///< output that the socket has not taken yet
-  std::uint64_t in_flight = 0;     ///< QoS 1 and 2 messages not yet acknowledged by the client
-  std::string state;               ///< an optional remark, such as "takes messages too slowly"
-  bool persistent = false;         ///< the session outlives the connection
-  std::uint64_t expires_s = 0;     ///< session expiry interval; 4294967295: never
-  std::uint64_t subscriptions = 0;
-  std::uint64_t queued = 0;  ///< messages queued for the client
-  std::uint64_t queued_bytes = 0;
+  std::string address;     ///< its address, such as "192.0.2.7:41234"
+  std::string version;     ///< its version of MQTT: one of "3.1", "3.1.1", "5" or ""
+  std::uint64_t keep_alive_s = 0;   ///< its Keep Alive
+  std::uint64_t silent_ms = 0;      ///< time since the client's last packet
+  std::uint64_t unsent_bytes = 0;   ///< output that the socket has not taken yet
+  std::uint64_t in_flight = 0;      ///< QoS 1 and 2 messages not yet acknowledged by the client
+  std::string state;                ///< an optional remark, such as "takes messages too slowly"
+  bool persistent = false;          ///< the session outlives the connection
+  std::uint64_t expires_s = 0;      ///< session expiry interval; 4294967295: never
+  std::uint64_t subscriptions = 0;  ///< the number of its subscriptions
+  std::uint64_t queued = 0;         ///< messages queued for the client
+  std::uint64_t queued_bytes = 0;   ///< their size
   /// When the client connected or, if it is offline, disconnected, in ms since 1970. 0 if unknown.
   std::uint64_t since_ms = 0;
   std::string last_reason;     ///< why the last connection of a persistent session ended
   std::uint64_t listener = 0;  ///< the local port of the client's connection; 0: none
-  ClientCounts counts;         ///< of the present connection
+  ClientCounts counts;         ///< the traffic of the present connection
   SKALD_RECORD(name, user, connected, node, address, version, keep_alive_s, silent_ms, unsent_bytes,
                in_flight, state, persistent, expires_s, subscriptions, queued, queued_bytes,
                since_ms, last_reason, listener, counts)
@@ -102,9 +102,9 @@ inline std::string expiry_of(const ClientInfo& client) {
 }
 
 struct Clients {
-  Scope scope;
-  std::vector<ClientInfo> clients;
-  bool more = false;
+  Scope scope;                      ///< the nodes that have answered
+  std::vector<ClientInfo> clients;  ///< the clients, by tenant and id unless `sort` is set
+  bool more = false;                ///< there are more rows
   SKALD_RECORD(scope, clients, more)
 };
 
@@ -177,29 +177,29 @@ struct ListClients {
 };
 
 struct SubscriptionInfo {
-  std::string filter;  ///< the topic filter, including any prefix such as $share/GROUP/
-  std::uint64_t qos = 0;
-  std::uint64_t id = 0;  ///< subscription identifier; 0: none
-  bool no_local = false;
-  bool retain_as_published = false;
+  std::string filter;                ///< the topic filter, such as "$share/workers/jobs/#"
+  std::uint64_t qos = 0;             ///< the granted QoS
+  std::uint64_t id = 0;              ///< subscription identifier; 0: none
+  bool no_local = false;             ///< the option No Local
+  bool retain_as_published = false;  ///< the option Retain As Published
   SKALD_RECORD(filter, qos, id, no_local, retain_as_published)
 };
 
 struct CertificateInfo {
-  std::string subject;
-  std::string issuer;
-  std::uint64_t ends_ms = 0;  ///< since 1970
+  std::string subject;        ///< the certificate's subject
+  std::string issuer;         ///< the authority that has signed it
+  std::uint64_t ends_ms = 0;  ///< its expiry, in ms since 1970
   SKALD_RECORD(subject, issuer, ends_ms)
 };
 
 struct ClientDetail {
-  Scope scope;
+  Scope scope;                     ///< the nodes that have answered
   std::vector<ClientInfo> client;  ///< one element, or empty if there is no such client
-  std::vector<SubscriptionInfo> subscriptions;
-  bool more = false;                           ///< there are more subscriptions
+  std::vector<SubscriptionInfo> subscriptions;  ///< its subscriptions, by filter
+  bool more = false;                            ///< there are more subscriptions
   std::vector<CertificateInfo> certificate{};  ///< one element, if the client is connected with one
-  std::vector<StoryEvent> story{};  ///< the newest first; also of a client without a session
-  std::string psk_identity{};       ///< of the pre-shared key with which the client is connected
+  std::vector<StoryEvent> story{};  ///< its last connects, ends and refusals, the newest first
+  std::string psk_identity{};       ///< the identity of its pre-shared key, if it has one
   SKALD_RECORD(scope, client, subscriptions, more, certificate, story, psk_identity)
 };
 
@@ -277,10 +277,10 @@ struct ShowClient {
 };
 
 struct Queue {
-  Scope scope;
-  bool found = false;  ///< there is such a session
-  std::vector<QueuedMessage> messages;
-  bool more = false;
+  Scope scope;                          ///< the nodes that have answered
+  bool found = false;                   ///< there is such a session
+  std::vector<QueuedMessage> messages;  ///< the messages that wait, the oldest first
+  bool more = false;                    ///< there are more rows
   SKALD_RECORD(scope, found, messages, more)
 };
 
@@ -344,7 +344,7 @@ struct EndSession {
 };
 
 struct Kicked {
-  Scope scope;
+  Scope scope;               ///< the nodes that have answered
   std::uint64_t closed = 0;  ///< number of connections closed
   SKALD_RECORD(scope, closed)
 };

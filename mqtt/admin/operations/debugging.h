@@ -12,9 +12,9 @@
 namespace skald::admin {
 
 struct ActorInfo {
-  NodeId node;
-  std::string kind;
-  std::string thread;
+  NodeId node;                ///< the node that runs the actor
+  std::string kind;           ///< its kind
+  std::string thread;         ///< the name of its thread
   std::uint64_t waiting = 0;  ///< messages in its mailbox
   std::uint64_t handled = 0;  ///< messages handled since the actor started
   std::string state;          ///< a remark for operators, if any
@@ -22,9 +22,9 @@ struct ActorInfo {
 };
 
 struct Actors {
-  Scope scope;
-  std::vector<ActorInfo> actors;
-  bool more = false;
+  Scope scope;                    ///< the nodes that have answered
+  std::vector<ActorInfo> actors;  ///< the actors
+  bool more = false;              ///< there are more rows
   SKALD_RECORD(scope, actors, more)
 };
 

@@ -10,21 +10,19 @@ namespace skald::admin {
 
 /// The things erased so far, or found by a dry run.
 struct Erased {
-  std::string tenant;
-  bool dry_run = false;
-  std::uint64_t sessions = 0;
-  std::uint64_t messages = 0;  ///< in sessions and queues, delayed ones, and wills
-  std::uint64_t retained = 0;
-  std::uint64_t stream_messages = 0;
-  std::uint64_t receipts = 0;
-  std::vector<std::string> clients{};     ///< the ids by which it has searched
+  std::string tenant;                  ///< the tenant that was searched
+  bool dry_run = false;                ///< nothing was erased; the numbers tell what would be
+  std::uint64_t sessions = 0;          ///< the sessions that were erased so far
+  std::uint64_t messages = 0;          ///< messages in sessions and queues, delayed ones, and wills
+  std::uint64_t retained = 0;          ///< retained messages
+  std::uint64_t stream_messages = 0;   ///< messages in streams
+  std::uint64_t receipts = 0;          ///< receipts of commands
+  std::vector<std::string> clients{};  ///< the client ids by which it has searched
   std::vector<std::string> unsearched{};  ///< the places that it has left out, in words
   bool some_remain = false;               ///< its last search has still found something
   bool more = false;                      ///< repeat the request to go on
-  /// Both only for a tenant's token: it has found nothing, so the files stay as they are; or their
-  /// rewrite waits for this time.
-  bool rewrite_skipped = false;
-  std::uint64_t rewrite_in_s = 0;
+  bool rewrite_skipped = false;    ///< a tenant's token has found nothing, so no file is rewritten
+  std::uint64_t rewrite_in_s = 0;  ///< for a tenant's token: the time until the files are rewritten
   SKALD_RECORD(tenant, dry_run, sessions, messages, retained, stream_messages, receipts, clients,
                unsearched, some_remain, more, rewrite_skipped, rewrite_in_s)
 };

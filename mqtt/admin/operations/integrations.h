@@ -19,23 +19,22 @@ namespace skald::admin {
 
 /// The state of a bridge on one node. The counters start at 0 when the bridge starts there.
 struct BridgeInfo {
-  std::string name;
-  NodeId node;
-  bool up = false;
-  std::uint64_t connects = 0;
-  std::uint64_t sent = 0;  ///< messages to the other broker
-  std::uint64_t received = 0;
-  std::uint64_t dropped = 0;  ///< messages dropped, summed over both directions
-  std::vector<std::string> troubles;
-  std::string
-      remote_text{};  ///< the last Reason String with which the other broker ended a connection
-  bool paused = false;
+  std::string name;                   ///< the bridge's name
+  NodeId node;                        ///< the node that runs it; the counters start there at 0
+  bool up = false;                    ///< it is connected to the other broker
+  std::uint64_t connects = 0;         ///< how often it has connected
+  std::uint64_t sent = 0;             ///< messages to the other broker
+  std::uint64_t received = 0;         ///< messages from the other broker
+  std::uint64_t dropped = 0;          ///< messages dropped, summed over both directions
+  std::vector<std::string> troubles;  ///< its present problems, in words
+  std::string remote_text{};  ///< the other broker's last Reason String; empty for the role read
+  bool paused = false;        ///< an operator has paused it
   SKALD_RECORD(name, node, up, connects, sent, received, dropped, troubles, remote_text, paused)
 };
 
 struct Bridges {
-  Scope scope;
-  std::vector<BridgeInfo> bridges;
+  Scope scope;                      ///< the nodes that have answered
+  std::vector<BridgeInfo> bridges;  ///< the bridges, by name and node
   SKALD_RECORD(scope, bridges)
 };
 
@@ -71,33 +70,33 @@ struct ListBridges {
 
 /// The state of a sink. The counters start at 0 when the sink starts on its node.
 struct SinkInfo {
-  std::string name{};
-  std::string tenant{};
+  std::string name{};    ///< the sink's name
+  std::string tenant{};  ///< the tenant whose messages it takes
+  /// One of "http", "postgresql", "kafka", "influxdb", "mqtt" (a rule), or "" if it is removed.
   std::string type{};
-  NodeId node{};  ///< the node that runs the sink; 0: none
-  /// "running", "lagging", "failing", "starting", "standby", "paused", or "removed" (only the
-  /// sink's queue is left).
+  NodeId node{};  ///< the node that runs it, if any; the counters start there at 0
+  /// One of "running", "lagging", "failing", "starting", "standby", "paused" or "removed". Of a
+  /// removed sink, only the queue is left.
   std::string state{};
-  std::string last_error{};
-  std::uint64_t last_error_ms = 0;  ///< since 1970
-  std::uint64_t delivered = 0;
-  std::uint64_t dead_letters = 0;
-  std::uint64_t failures = 0;
+  std::string last_error{};            ///< its last error; empty: none
+  std::uint64_t last_error_ms = 0;     ///< when that was, in ms since 1970
+  std::uint64_t delivered = 0;         ///< messages that the target has confirmed
+  std::uint64_t dead_letters = 0;      ///< messages that it has given up
+  std::uint64_t failures = 0;          ///< tries that have failed
   std::uint64_t lag_messages = 0;      ///< messages in the sink's queue
   std::uint64_t lag_s = 0;             ///< age of the oldest queued message
-  std::string remote_text{};           ///< the target's own words for the last error
+  std::string remote_text{};           ///< the target's last error text; empty for the role read
   std::uint64_t without_rows = 0;      ///< messages of which `select` has made no row
   std::uint64_t without_fields = 0;    ///< messages that had no field for InfluxDB
-  std::string without_fields_topic{};  ///< of the last one
+  std::string without_fields_topic{};  ///< the topic of the last such message
   std::uint64_t resent = 0;            ///< confirmed messages that went again, for `resend_s`
   std::string blocked_id{};            ///< the message that blocks the sink; empty: none
-  std::string blocked_topic{};
-  std::uint64_t blocked_tries = 0;
-  // Sparkplug B
-  std::uint64_t without_birth = 0;    ///< messages that became dead letters for lack of a birth
-  std::string without_birth_topic{};  ///< of the last one
-  std::uint64_t bad_metrics = 0;      ///< metrics that were left out for their quality or time
-  std::uint64_t birth_bytes = 0;      ///< memory of the births that it knows
+  std::string blocked_topic{};         ///< the topic of that message
+  std::uint64_t blocked_tries = 0;     ///< how often it was tried
+  std::uint64_t without_birth = 0;     ///< Sparkplug messages given up for lack of a birth
+  std::string without_birth_topic{};   ///< the topic of the last such message
+  std::uint64_t bad_metrics = 0;       ///< Sparkplug metrics left out for quality or time
+  std::uint64_t birth_bytes = 0;       ///< memory of the Sparkplug births that it knows
   SKALD_RECORD(name, tenant, type, node, state, last_error, last_error_ms, delivered, dead_letters,
                failures, lag_messages, lag_s, remote_text, without_rows, without_fields,
                without_fields_topic, resent, blocked_id, blocked_topic, blocked_tries,
@@ -105,8 +104,8 @@ struct SinkInfo {
 };
 
 struct Sinks {
-  Scope scope;
-  std::vector<SinkInfo> sinks;
+  Scope scope;                  ///< the nodes that have answered
+  std::vector<SinkInfo> sinks;  ///< the sinks and rules, by name
   SKALD_RECORD(scope, sinks)
 };
 

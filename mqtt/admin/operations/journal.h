@@ -12,22 +12,22 @@ namespace skald::admin {
 
 /// See journal::Event.
 struct JournalEntry {
-  std::uint64_t at_ms = 0;
-  std::string node;
-  std::string kind;
-  std::string text;
-  std::string by;
-  std::string tenant;
-  std::uint64_t count = 1;
+  std::uint64_t at_ms = 0;  ///< when it happened, in ms since 1970
+  std::string node;         ///< the name of the node that has written it
+  std::string kind;         ///< its kind. One of journal::kKindNames
+  std::string text;         ///< the event, in words
+  std::string by;           ///< the operator or token that has caused it, if any
+  std::string tenant;       ///< the tenant whose clients or tokens have caused it, if any
+  std::uint64_t count = 1;  ///< the number of equal events that it stands for
   SKALD_RECORD(at_ms, node, kind, text, by, tenant, count)
 
   bool operator==(const JournalEntry&) const = default;
 };
 
 struct JournalPage {
-  std::vector<JournalEntry> entries;  ///< in the order in which they were stored
-  bool more = false;
-  std::string next;  ///< pass as `after`
+  std::vector<JournalEntry> entries;  ///< the entries, in the order in which they were stored
+  bool more = false;                  ///< there are more rows
+  std::string next;                   ///< pass it as `after` to get the next page
   SKALD_RECORD(entries, more, next)
 };
 
@@ -56,27 +56,25 @@ struct ReadJournal {
 
 /// The stats of all nodes for one step of time.
 struct TimelinePoint {
-  std::uint64_t end_ms = 0;
-  std::uint64_t minutes = 0;  ///< those of the step for which there are stats
-  // At the end of those minutes: the lowest number of nodes and clients, and the most memory.
-  std::uint64_t nodes = 0;
-  std::uint64_t clients = 0;
-  std::uint64_t memory_bytes = 0;
-  // The sums of journal::Counts.
-  std::uint64_t received = 0;
-  std::uint64_t sent = 0;
-  std::uint64_t dropped = 0;
-  std::uint64_t refused = 0;
-  std::uint64_t failed_logins = 0;
-  std::uint64_t cpu_ms = 0;
+  std::uint64_t end_ms = 0;         ///< the end of the step, in ms since 1970
+  std::uint64_t minutes = 0;        ///< the minutes of the step for which there are stats
+  std::uint64_t nodes = 0;          ///< the lowest number of nodes in those minutes
+  std::uint64_t clients = 0;        ///< the lowest number of clients
+  std::uint64_t memory_bytes = 0;   ///< the most memory
+  std::uint64_t received = 0;       ///< messages from clients during the step
+  std::uint64_t sent = 0;           ///< messages to clients
+  std::uint64_t dropped = 0;        ///< messages dropped instead of delivered
+  std::uint64_t refused = 0;        ///< refusals by permissions and limits
+  std::uint64_t failed_logins = 0;  ///< logins that have failed
+  std::uint64_t cpu_ms = 0;         ///< processor time used by all nodes
   SKALD_RECORD(end_ms, minutes, nodes, clients, memory_bytes, received, sent, dropped, refused,
                failed_logins, cpu_ms)
 };
 
 struct Timeline {
-  std::uint64_t now_ms = 0;
-  std::uint64_t step_s = 0;
-  std::vector<TimelinePoint> points;  ///< the oldest first
+  std::uint64_t now_ms = 0;           ///< the node's time, in ms since 1970
+  std::uint64_t step_s = 0;           ///< the length of a step
+  std::vector<TimelinePoint> points;  ///< one for each step, the oldest first
   SKALD_RECORD(now_ms, step_s, points)
 };
 

@@ -100,7 +100,7 @@ struct RaiseLevel {
 };
 
 struct ScrubBegun {
-  std::uint64_t since_ms = 0;  ///< a node has finished when its `scrubbed_ms` reaches this
+  std::uint64_t since_ms = 0;  ///< a node is done when its `scrubbed_ms` in `status` reaches this
   SKALD_RECORD(since_ms)
 };
 

@@ -11,8 +11,8 @@
 namespace skald::admin {
 
 struct UserProperty {
-  std::string name;
-  std::string value;
+  std::string name;   ///< the property's name, such as "trace-id"
+  std::string value;  ///< its value, such as "4bf92f35"
   SKALD_RECORD(name, value)
 
   bool operator==(const UserProperty&) const = default;
@@ -43,16 +43,16 @@ struct Message {
 };
 
 struct FailedMessage {
-  std::uint64_t index = 0;  ///< in the batch, from 0
-  std::string reason;
-  bool in_doubt = false;  ///< the message may have been published all the same
+  std::uint64_t index = 0;  ///< its position in the batch, from 0
+  std::string reason;       ///< why it has failed
+  bool in_doubt = false;    ///< the message may have been published all the same
   SKALD_RECORD(index, reason, in_doubt)
 };
 
 struct BatchPublished {
-  std::uint64_t published = 0;
-  std::uint64_t without_subscribers = 0;  ///< of those; known only for QoS 1 and 2
-  std::vector<FailedMessage> failed;
+  std::uint64_t published = 0;            ///< the number of messages that were published
+  std::uint64_t without_subscribers = 0;  ///< those that nobody takes; known only for QoS 1 and 2
+  std::vector<FailedMessage> failed;      ///< the messages that the node has refused
   SKALD_RECORD(published, without_subscribers, failed)
 };
 

@@ -48,29 +48,29 @@ struct CheckHealth {
 /// messages are each counted by one node only, so they can be summed over the cluster. Retained
 /// messages cannot, because every node counts all of them.
 struct NodeStats {
-  NodeId node;
-  std::uint64_t measured_ms = 0;  ///< for rates: in node time, which never jumps
-  std::uint64_t uptime_s = 0;
-  std::uint64_t clients = 0;    ///< without the node's own
-  std::uint64_t sessions = 0;   ///< persistent sessions, connected or not
-  std::uint64_t queued = 0;     ///< messages queued for persistent sessions
-  std::uint64_t in_queues = 0;  ///< messages in declared queues and groups, and delayed ones
-  std::uint64_t retained = 0;
-  std::uint64_t received = 0;        ///< messages from clients
-  std::uint64_t sent = 0;            ///< messages to clients
-  std::uint64_t dropped = 0;         ///< messages dropped instead of delivered
-  std::uint64_t received_bytes = 0;  ///< from clients
-  std::uint64_t sent_bytes = 0;      ///< to clients
-  std::uint64_t cpu_ms = 0;
-  std::uint64_t memory_bytes = 0;
-  std::uint64_t failed_logins = 0;
-  std::uint64_t denied_publishes = 0;
-  std::uint64_t denied_subscriptions = 0;
-  std::uint64_t http_connections = 0;
-  std::uint64_t http_requests = 0;
-  std::uint64_t http_displaced = 0;  ///< HTTP connections closed to make room for newer ones
-  std::uint64_t api_waiting = 0;     ///< API requests that wait for their turn
-  std::uint64_t api_busy = 0;        ///< API requests that have waited in vain
+  NodeId node;                         ///< the node; its counters start at 0 with its process
+  std::uint64_t measured_ms = 0;       ///< the time of the reading, by a clock that never jumps
+  std::uint64_t uptime_s = 0;          ///< the time since its start
+  std::uint64_t clients = 0;           ///< connected clients, without the node's own
+  std::uint64_t sessions = 0;          ///< persistent sessions, connected or not
+  std::uint64_t queued = 0;            ///< messages queued for persistent sessions
+  std::uint64_t in_queues = 0;         ///< messages in declared queues and groups, and delayed ones
+  std::uint64_t retained = 0;          ///< retained messages; each node counts all of them
+  std::uint64_t received = 0;          ///< messages from clients
+  std::uint64_t sent = 0;              ///< messages to clients
+  std::uint64_t dropped = 0;           ///< messages dropped instead of delivered
+  std::uint64_t received_bytes = 0;    ///< bytes from clients
+  std::uint64_t sent_bytes = 0;        ///< bytes to clients
+  std::uint64_t cpu_ms = 0;            ///< processor time used
+  std::uint64_t memory_bytes = 0;      ///< resident memory
+  std::uint64_t failed_logins = 0;     ///< logins that have failed
+  std::uint64_t denied_publishes = 0;  ///< publishes that the permissions have denied
+  std::uint64_t denied_subscriptions = 0;  ///< subscriptions that the permissions have denied
+  std::uint64_t http_connections = 0;      ///< open connections to the HTTP port
+  std::uint64_t http_requests = 0;         ///< HTTP requests answered
+  std::uint64_t http_displaced = 0;        ///< HTTP connections closed to make room for newer ones
+  std::uint64_t api_waiting = 0;           ///< API requests that wait for their turn
+  std::uint64_t api_busy = 0;              ///< API requests that have waited in vain
   SKALD_RECORD(node, measured_ms, uptime_s, clients, sessions, queued, in_queues, retained,
                received, sent, dropped, received_bytes, sent_bytes, cpu_ms, memory_bytes,
                failed_logins, denied_publishes, denied_subscriptions, http_connections,
@@ -78,8 +78,8 @@ struct NodeStats {
 };
 
 struct Stats {
-  Scope scope;
-  std::vector<NodeStats> nodes;
+  Scope scope;                   ///< the nodes that have answered
+  std::vector<NodeStats> nodes;  ///< one row for each node, or with `history` for each 10 s
   SKALD_RECORD(scope, nodes)
 };
 
@@ -111,18 +111,18 @@ struct ListStats {
 };
 
 struct WaitInfo {
-  NodeId node;
-  std::string what;  ///< "client", "request" or "actor"
-  std::string name;
-  std::uint64_t waits_ms = 0;
-  std::string reason;
+  NodeId node;                 ///< the node on which it waits
+  std::string what;            ///< one of "client", "publish", "delayed", "request" or "actor"
+  std::string name;            ///< the client id, topic, store or actor
+  std::uint64_t waits_ms = 0;  ///< how long it has waited
+  std::string reason;          ///< why it waits
   SKALD_RECORD(node, what, name, waits_ms, reason)
 };
 
 struct Waits {
-  Scope scope;
-  std::vector<WaitInfo> waits;  ///< the longest first
-  bool more = false;
+  Scope scope;                  ///< the nodes that have answered
+  std::vector<WaitInfo> waits;  ///< the waits, the longest first
+  bool more = false;            ///< there are more rows
   SKALD_RECORD(scope, waits, more)
 };
 
@@ -156,18 +156,18 @@ struct ListWaits {
 
 /// A socket on which a node listens for clients or operators.
 struct ListenerInfo {
-  NodeId node;
-  std::string address;   ///< "127.0.0.1:1883", or the path of a unix socket
-  std::string protocol;  ///< "mqtt", "websocket" (MQTT over WebSocket), or "http" for operators
-  bool tls = false;
-  std::uint64_t certificate_ends_ms = 0;  ///< expiry, since 1970; 0: no certificate
+  NodeId node;           ///< the node that listens
+  std::string address;   ///< such as "127.0.0.1:1883", or the path of a unix socket
+  std::string protocol;  ///< one of "mqtt", "websocket" or "http"
+  bool tls = false;      ///< it speaks TLS
+  std::uint64_t certificate_ends_ms = 0;  ///< its certificate's expiry, in ms since 1970; 0: none
   bool proxy = false;                     ///< client addresses are reported by a proxy
   SKALD_RECORD(node, address, protocol, tls, certificate_ends_ms, proxy)
 };
 
 struct Listeners {
-  Scope scope;
-  std::vector<ListenerInfo> listeners;
+  Scope scope;                          ///< the nodes that have answered
+  std::vector<ListenerInfo> listeners;  ///< the listeners of all nodes
   SKALD_RECORD(scope, listeners)
 };
 
@@ -195,14 +195,14 @@ struct ListListeners {
 };
 
 struct VersionInfo {
-  NodeId node;
-  std::string version;  ///< Skald's version
+  NodeId node;          ///< the node
+  std::string version;  ///< its release of Skald, such as "2.0.0"
   SKALD_RECORD(node, version)
 };
 
 struct Versions {
-  Scope scope;
-  std::vector<VersionInfo> nodes;
+  Scope scope;                     ///< the nodes that have answered
+  std::vector<VersionInfo> nodes;  ///< one row for each node
   SKALD_RECORD(scope, nodes)
 };
 
