@@ -16,22 +16,22 @@ inline Parameter secret_parameter(Parameter parameter) {
 }
 
 struct DenialInfo {
-  NodeId node;
-  std::string tenant;
-  std::string client_id;
-  std::string user;
-  std::string action;  ///< "publish" or "subscribe"
-  std::string topic;
-  std::string rule;  ///< the rule that has decided, in words
-  std::uint64_t count = 0;
-  std::uint64_t ago_ms = 0;  ///< since the last time
+  NodeId node;               ///< the node that has denied it
+  std::string tenant;        ///< the client's tenant
+  std::string client_id;     ///< the client id
+  std::string user;          ///< its user name; empty: anonymous
+  std::string action;        ///< the denied action. One of auth::kActionNames
+  std::string topic;         ///< the topic or filter
+  std::string rule;          ///< the rule that has decided, in words
+  std::uint64_t count = 0;   ///< how often it was denied
+  std::uint64_t ago_ms = 0;  ///< the time since the last denial
   SKALD_RECORD(node, tenant, client_id, user, action, topic, rule, count, ago_ms)
 };
 
 struct Denials {
-  Scope scope;
-  std::vector<DenialInfo> denials;  ///< the newest first
-  bool more = false;
+  Scope scope;                      ///< the nodes that have answered
+  std::vector<DenialInfo> denials;  ///< the denials, the newest first
+  bool more = false;                ///< there are more rows
   SKALD_RECORD(scope, denials, more)
 };
 
@@ -67,11 +67,11 @@ struct ListDenials {
 };
 
 struct Permission {
-  std::string decision;  ///< "allowed", "denied", or "unknown" if an HTTP service decides
-  std::string rule;
-  std::string user;  ///< "tenant/user"
-  std::string client_id;
-  std::string login;  ///< how the user is supposed to log in, in words
+  std::string decision;   ///< one of "allowed", "denied" or "unknown" (an HTTP service decides)
+  std::string rule;       ///< the rule that decides, in words
+  std::string user;       ///< the tenant and the user, such as "shop/bob"
+  std::string client_id;  ///< the client id that was supposed
+  std::string login;      ///< how the user is supposed to log in, in words
   SKALD_RECORD(decision, rule, user, client_id, login)
 };
 
@@ -125,15 +125,15 @@ struct ExplainPermission {
 };
 
 struct LoginStep {
-  std::string step;
-  bool ok = true;
-  std::string text;  ///< never a hash or password
+  std::string step;  ///< the thing that was tried, such as "password"
+  bool ok = true;    ///< it has passed
+  std::string text;  ///< its result in words, which never has a hash or password
   SKALD_RECORD(step, ok, text)
 };
 
 struct LoginTrial {
-  bool ok = true;  ///< if not, the last step has failed
-  std::vector<LoginStep> steps;
+  bool ok = true;                ///< the login works; otherwise the last step has failed
+  std::vector<LoginStep> steps;  ///< the steps, in order
   SKALD_RECORD(ok, steps)
 };
 

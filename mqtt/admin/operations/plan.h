@@ -14,11 +14,11 @@
 namespace skald::admin {
 
 struct Difference {
-  std::string kind;    ///< of the object, such as "queue", "user" or "node"
-  std::string tenant;  ///< empty if the name is one of the whole cluster
-  std::string name;
-  std::string action;               ///< "add", "change", "delete", or a verb such as "purge"
-  std::vector<std::string> keys{};  ///< such as "max_age_s = 60, was 5"
+  std::string kind;                 ///< the kind of the object, such as "queue"
+  std::string tenant;               ///< its tenant; empty if it belongs to the whole cluster
+  std::string name;                 ///< its name
+  std::string action;               ///< a verb, such as "add", "change", "delete" or "purge"
+  std::vector<std::string> keys{};  ///< the changed values, such as "max_age_s = 60, was 5"
   std::string loss{};               ///< the messages that it erases, or the clients that it closes
   SKALD_RECORD(kind, tenant, name, action, keys, loss)
 
@@ -27,12 +27,11 @@ struct Difference {
 };
 
 struct Differences {
-  std::vector<Difference> differences{};
-  std::vector<std::string> notes{};
-  bool more = false;  ///< repeat the request to go on
-  /// A loss is not the purpose of the command, so the node refuses it without Consent::yes.
-  bool needs_yes = false;
-  std::string id{};  ///< of a dry run, for Consent::plan
+  std::vector<Difference> differences{};  ///< the effects, one for each object
+  std::vector<std::string> notes{};       ///< warnings and findings for the operator
+  bool more = false;                      ///< repeat the request to go on
+  bool needs_yes = false;  ///< the command would lose something, so it is refused without `yes`
+  std::string id{};        ///< of a dry run: pass it as `plan` to confirm only this plan
   SKALD_RECORD(differences, notes, more, needs_yes, id)
 
   /// For people.

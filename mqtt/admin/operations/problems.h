@@ -15,8 +15,8 @@ class Watch;
 namespace skald::admin {
 
 struct Problems {
-  std::vector<ProblemInfo> problems;  ///< the errors first, and muted ones last
-  bool more = false;
+  std::vector<ProblemInfo> problems;  ///< the problems, the errors first, and muted ones last
+  bool more = false;                  ///< there are more rows
   SKALD_RECORD(problems, more)
 };
 
@@ -46,18 +46,18 @@ std::string line_of(const ProblemInfo& problem);
 void add_problems(const problem::Watch& watch, ClusterStatus& status);
 
 struct ProblemKind {
-  std::string kind;
-  std::string severity;
-  std::string subject;
-  std::string listed;  ///< when it is listed
-  std::string effect;
-  std::string check;
-  std::string advice;
+  std::string kind;      ///< its name. One of problem_kinds()
+  std::string severity;  ///< one of "error" or "warning"
+  std::string subject;   ///< the things that can have this problem
+  std::string listed;    ///< when it is listed
+  std::string effect;    ///< its effect on users
+  std::string check;     ///< how to confirm it
+  std::string advice;    ///< how to mend it
   SKALD_RECORD(kind, severity, subject, listed, effect, check, advice)
 };
 
 struct ProblemKinds {
-  std::vector<ProblemKind> kinds;
+  std::vector<ProblemKind> kinds;  ///< the kinds of problems
   SKALD_RECORD(kinds)
 };
 

@@ -21,54 +21,57 @@ namespace skald::admin {
 
 /// Messages that a queue has dropped, by reason (docs/reference/metrics.md).
 struct QueueDrops {
-  std::uint64_t full = 0;
-  std::uint64_t oldest = 0;
-  std::uint64_t expired = 0;
-  std::uint64_t unreadable = 0;
-  std::uint64_t in_doubt = 0;
-  std::uint64_t max_deliveries = 0;
-  std::uint64_t purged = 0;
-  std::uint64_t ended = 0;
-  std::uint64_t rejected = 0;
+  std::uint64_t full = 0;            ///< new messages, because the queue or its tenant was full
+  std::uint64_t oldest = 0;          ///< old messages, to make room
+  std::uint64_t expired = 0;         ///< messages that reached `max_age_s` or their own expiry
+  std::uint64_t unreadable = 0;      ///< messages that no member may read, or accepts
+  std::uint64_t in_doubt = 0;        ///< messages sent with QoS 0 or 2 to a session that has ended
+  std::uint64_t max_deliveries = 0;  ///< messages that failed too often, and became no dead letters
+  std::uint64_t purged = 0;          ///< messages that an operator has dropped
+  std::uint64_t ended = 0;           ///< messages that waited when the group's last member left
+  std::uint64_t rejected = 0;        ///< messages that were rejected, and became no dead letters
   SKALD_RECORD(full, oldest, expired, unreadable, in_doubt, max_deliveries, purged, ended, rejected)
 };
 
 /// Message counts since the queue was created.
 struct QueueCounts {
-  std::uint64_t appended = 0;
-  std::uint64_t settled = 0;   ///< messages that consumers have finished with
-  std::uint64_t returned = 0;  ///< sent to a consumer, then returned to the queue
-  std::uint64_t refused = 0;   ///< rejected for lack of room; publishers were told
-  std::uint64_t repeated = 0;  ///< resent by their publishers and deduplicated
-  std::uint64_t dead_letters = 0;
+  std::uint64_t appended = 0;      ///< messages that have entered the queue
+  std::uint64_t settled = 0;       ///< messages that consumers have finished with
+  std::uint64_t returned = 0;      ///< messages sent to a consumer, then returned to the queue
+  std::uint64_t refused = 0;       ///< messages refused for lack of room; publishers were told
+  std::uint64_t repeated = 0;      ///< messages resent by their publishers, and deduplicated
+  std::uint64_t dead_letters = 0;  ///< messages that became dead letters
   SKALD_RECORD(appended, settled, returned, refused, repeated, dead_letters)
 };
 
 /// A declared queue, or the queue of a shared group.
 struct QueueInfo {
-  std::string tenant;
-  std::string name;  ///< for a group: `$share/GROUP/FILTER` or `$oshare/GROUP/FILTER`
-  std::string filter;
-  NodeId node;  ///< the leader of the queue's range
-  bool declared = false;
-  bool ordered = false;
+  std::string tenant;     ///< its tenant
+  std::string name;       ///< its name; for a group `$share/GROUP/FILTER` or `$oshare/GROUP/FILTER`
+  std::string filter;     ///< the topics that it takes
+  NodeId node;            ///< the leader of the queue's range
+  bool declared = false;  ///< it is a declared queue; otherwise a shared group
+  bool ordered = false;   ///< it delivers the messages of each topic in order
   /// The queue's size limit. It is 0 for a shared group that has had no message yet.
   std::uint64_t max_bytes = 0;
-  std::uint64_t max_age_s = 0;
+  std::uint64_t max_age_s = 0;  ///< the age at which messages are dropped; 0: no limit
+  /// The treatment of a message that does not fit. One of config::kWhenFull.
   std::string when_full;
-  std::uint64_t max_deliveries = 0;
-  std::string dead_letters;
+  std::uint64_t max_deliveries = 0;  ///< the failed deliveries that end a message; 0: no limit
+  std::string dead_letters;          ///< the queue for the messages that are given up, if any
+  /// The first pause before a retry.
   std::uint64_t retry_delay_s = config::QueueOptions{}.retry_delay_s;
+  /// A worker's time for an ack.
   std::uint64_t ack_timeout_s = config::QueueOptions{}.ack_timeout_s;
-  std::uint64_t prefetch = 0;
+  std::uint64_t prefetch = 0;      ///< the most messages that one worker holds; 0: its window
   std::uint64_t waiting = 0;       ///< messages that no consumer holds
   std::uint64_t claimed = 0;       ///< messages that consumers hold
   std::uint64_t bytes = 0;         ///< total size of waiting and claimed messages
   std::uint64_t oldest_age_s = 0;  ///< age of the oldest waiting or claimed message
   std::uint64_t consumers = 0;     ///< consumers that currently take messages
-  QueueCounts counts;
-  QueueDrops dropped;
-  std::string advice{};  ///< about a likely mistake; mostly empty
+  QueueCounts counts;              ///< its messages since it was created
+  QueueDrops dropped;              ///< the messages that it has dropped, by reason
+  std::string advice{};            ///< a hint at a likely mistake; mostly empty
   SKALD_RECORD(tenant, name, filter, node, declared, ordered, max_bytes, max_age_s, when_full,
                max_deliveries, dead_letters, retry_delay_s, ack_timeout_s, prefetch, waiting,
                claimed, bytes, oldest_age_s, consumers, counts, dropped, advice)
@@ -121,9 +124,9 @@ inline std::string advice_text(const QueueInfo& one) {
 }
 
 struct Queues {
-  Scope scope;
-  std::vector<QueueInfo> queues;
-  bool more = false;
+  Scope scope;                    ///< the nodes that have answered
+  std::vector<QueueInfo> queues;  ///< the queues and groups, by tenant and name
+  bool more = false;              ///< there are more rows
   SKALD_RECORD(scope, queues, more)
 };
 
@@ -200,19 +203,19 @@ inline std::string rates_text(const Queues& before, const Queues& now, double se
 }
 
 struct ConsumerInfo {
-  std::string client;  ///< client id; empty for the internal consumer that moves dead letters
-  std::string state;   ///< a description such as "connected" or "away"
-  NodeId node{};       ///< the node that has the connection
-  std::uint64_t qos = 0;
+  std::string client;        ///< client id; empty for the internal consumer that moves dead letters
+  std::string state;         ///< a description, such as "connected" or "away"
+  NodeId node{};             ///< the node that has the connection
+  std::uint64_t qos = 0;     ///< the QoS of its subscription
   std::uint64_t claims = 0;  ///< number of messages that the consumer holds
   std::uint64_t credit = 0;  ///< maximum number of messages that the consumer may hold
   SKALD_RECORD(client, state, node, qos, claims, credit)
 };
 
 struct QueueDetail {
-  Scope scope;
+  Scope scope;                          ///< the nodes that have answered
   std::vector<QueueInfo> queue;         ///< one element, or empty if there is no such queue
-  std::vector<ConsumerInfo> consumers;  ///< at most kRowsMax, those with the most claims first
+  std::vector<ConsumerInfo> consumers;  ///< up to 1000 consumers, those that hold most first
   std::vector<QueuedMessage> messages;  ///< waiting messages, in delivery order
   bool more = false;                    ///< there are more messages
   std::vector<QueuedMessage> held;      ///< the first messages that consumers hold

@@ -75,9 +75,9 @@ inline Parameter balancer_parameter(std::string& name) {
 }
 
 struct BalancerInfo {
-  std::string name;  ///< the balancer's name, such as "inbox.range_leader"
-  NodeId node;       ///< the node that made the decision
-  bool on = true;
+  std::string name;              ///< the balancer's name, such as "inbox.range_leader"
+  NodeId node;                   ///< the node that made the decision
+  bool on = true;                ///< it is switched on
   std::uint64_t decided_ms = 0;  ///< time of the last decision, in ms since 1970; 0: none yet
   std::string decision;          ///< the last decision, worded for operators
   std::string outcome;           ///< the result of that decision, worded for operators
@@ -86,8 +86,8 @@ struct BalancerInfo {
 };
 
 struct Balancers {
-  Scope scope;
-  std::vector<BalancerInfo> balancers;
+  Scope scope;                          ///< the nodes that have answered
+  std::vector<BalancerInfo> balancers;  ///< the balancers, by name and node
   SKALD_RECORD(scope, balancers)
 };
 

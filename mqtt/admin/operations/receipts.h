@@ -17,26 +17,24 @@ struct ReceiptAnswer;
 namespace skald::admin {
 
 struct ReceiptInfo {
-  std::string id;
-  std::string topic;
-  /// "queued", "unknown", "acknowledged", "refused", "expired", "cancelled" or "session_ended"
-  std::string state;
-  bool is_final = false;  ///< the state will not change
-  std::string reason;     ///< the state in words
-  // Since 1970:
-  std::uint64_t created_ms = 0;
-  std::uint64_t changed_ms = 0;
-  std::uint64_t expires_ms = 0;
-  bool answered = false;  ///< the client has published on the response topic
-  std::string payload;    ///< of that answer, cut at 16 KiB; empty in a list
-  std::string encoding;   ///< "text", or "base64" if the payload is not plain text
-  std::uint64_t bytes = 0;
+  std::string id;                ///< the id of the message
+  std::string topic;             ///< its topic
+  std::string state;             ///< its state. One of kReceiptStates
+  bool is_final = false;         ///< the state will not change
+  std::string reason;            ///< the state in words
+  std::uint64_t created_ms = 0;  ///< when it was sent, in ms since 1970
+  std::uint64_t changed_ms = 0;  ///< when its state last changed, in ms since 1970
+  std::uint64_t expires_ms = 0;  ///< its expiry, in ms since 1970
+  bool answered = false;         ///< the client has published on the response topic
+  std::string payload;   ///< the first 16 KiB of that answer; empty in a list, or for the role read
+  std::string encoding;  ///< of `payload`: one of "text" or "base64"
+  std::uint64_t bytes = 0;  ///< the size of the whole answer
   SKALD_RECORD(id, topic, state, is_final, reason, created_ms, changed_ms, expires_ms, answered,
                payload, encoding, bytes)
 };
 
 struct Receipts {
-  std::vector<ReceiptInfo> receipts;  ///< one, or without an id the newest 100
+  std::vector<ReceiptInfo> receipts;  ///< one receipt, or without an id the newest 100
   bool repeated = false;              ///< the id had a receipt, so `send` has sent nothing
   SKALD_RECORD(receipts, repeated)
 };
@@ -115,29 +113,28 @@ struct CancelMessage : OneReceipt {
 // -- one message to many clients
 
 struct ClientState {
-  std::string client;
-  /// As in ReceiptInfo; or "not_sent", if the client has not taken the message.
-  std::string state;
-  std::string reason;
+  std::string client;  ///< the client id
+  std::string state;   ///< the state of its receipt. One of kReceiptStates
+  std::string reason;  ///< the state in words
   SKALD_RECORD(client, state, reason)
 };
 /// `receipt` is null if the client has none.
 ClientState state_of(std::string client, const inbox::Receipt* receipt);
 
 struct StateCount {
-  std::string state;
-  std::uint64_t clients = 0;
+  std::string state;          ///< a state of receipts. One of kReceiptStates
+  std::uint64_t clients = 0;  ///< the number of clients that have it
   SKALD_RECORD(state, clients)
 };
 
 struct ReceiptSum {
-  std::vector<StateCount> states;
-  std::uint64_t answered = 0;
-  std::uint64_t beyond_topics = 0;  ///< receipts that are left out
-  bool is_cancelled = false;
-  std::vector<ClientState> clients;
-  bool more = false;
-  std::vector<std::uint64_t> searched;  ///< between nodes: hash bytes; empty in the whole answer
+  std::vector<StateCount> states;    ///< the number of clients in each state
+  std::uint64_t answered = 0;        ///< the number of clients that have answered
+  std::uint64_t beyond_topics = 0;   ///< receipts that are left out, because of the token's topics
+  bool is_cancelled = false;         ///< `cancel-all` has stopped the command
+  std::vector<ClientState> clients;  ///< one page of the clients that lack it, or have `state`
+  bool more = false;                 ///< there are more rows
+  std::vector<std::uint64_t> searched;  ///< only used between nodes; always empty in the API
   SKALD_RECORD(states, answered, beyond_topics, is_cancelled, clients, more, searched)
 
   void count(const std::string& state, std::uint64_t more_clients);
@@ -178,11 +175,11 @@ struct ListReceipts : ManyReceipts {
 
 /// The clients of one request.
 struct SentToMany {
-  std::uint64_t done = 0;
-  std::uint64_t repeated = 0;  ///< an earlier message of this id has arrived, or still may
-  std::uint64_t refused = 0;   ///< `receipts` tells why
-  bool more = false;
-  std::string next{};                ///< with `more`: repeat the request with this as `after`
+  std::uint64_t done = 0;      ///< the clients for which this request has done it
+  std::uint64_t repeated = 0;  ///< clients that have a message of this id, or still may get it
+  std::uint64_t refused = 0;   ///< clients for which it is not possible; `receipts` tells why
+  bool more = false;           ///< repeat the request to go on
+  std::string next{};          ///< with `more`: repeat the request with this as `after`
   std::uint64_t unacknowledged = 0;  ///< those of `repeated` that are queued or unknown
   SKALD_RECORD(done, repeated, refused, more, next, unacknowledged)
 };

@@ -42,8 +42,8 @@ constexpr std::uint64_t rows_of(std::uint64_t limit) {
 /// Identifies a client or its session. It includes the tenant, because client ids are unique only
 /// within a tenant.
 struct ClientName {
-  std::string tenant;
-  std::string id;
+  std::string tenant;  ///< the client's tenant, such as "default"
+  std::string id;      ///< the client id, such as "meter-7"
   SKALD_RECORD(tenant, id)
 
   auto operator<=>(const ClientName&) const = default;
@@ -57,21 +57,19 @@ struct Scope {
 };
 
 struct QueuedMessage {
-  std::uint64_t seq = 0;
-  std::string topic;
-  std::uint64_t qos = 0;
+  std::uint64_t seq = 0;          ///< its number in the queue, for `drop`, `reject` and `retry`
+  std::string topic;              ///< its topic
+  std::uint64_t qos = 0;          ///< its QoS
   std::uint64_t bytes = 0;        ///< payload size
-  std::string payload;            ///< may be truncated
-  std::uint64_t received_ms = 0;  ///< since 1970
-  std::uint64_t expires_ms = 0;   ///< since 1970; 0: never
-  std::string dead_letter_reason{};
-  // Only in a queue:
-  std::uint64_t tries = 0;   ///< failed deliveries
-  std::uint64_t due_ms = 0;  ///< since 1970: the end of its delay or pause; 0: none
-  std::string held_by{};     ///< the client id of the consumer that has it
-  // The author, only of a delayed message and in the queue of a sink:
-  std::string client_id{};
-  std::string user{};
+  std::string payload;            ///< the first 256 bytes of its payload; empty for the role read
+  std::uint64_t received_ms = 0;  ///< when it came, in ms since 1970
+  std::uint64_t expires_ms = 0;   ///< its expiry, in ms since 1970; 0: never
+  std::string dead_letter_reason{};  ///< why it was given up; empty for the role read
+  std::uint64_t tries = 0;           ///< its failed deliveries from a queue
+  std::uint64_t due_ms = 0;          ///< the end of its delay or pause, in ms since 1970; 0: none
+  std::string held_by{};             ///< the client id of the consumer that has it
+  std::string client_id{};           ///< its publisher, only if it is delayed or waits for a sink
+  std::string user{};                ///< the user name of that publisher
   SKALD_RECORD(seq, topic, qos, bytes, payload, received_ms, expires_ms, dead_letter_reason, tries,
                due_ms, held_by, client_id, user)
 };

@@ -14,7 +14,7 @@
 namespace skald::admin {
 
 struct Exported {
-  std::string toml;
+  std::string toml;  ///< the definitions, as a TOML file
   SKALD_RECORD(toml)
 };
 
@@ -32,19 +32,20 @@ struct ExportSetUp {
 
 /// A row of the key table (config/keys.h), from which the page makes a field of a form.
 struct KeyInfo {
-  std::string name;
-  std::string type;  ///< see config::type_name()
-  std::string unit;
-  std::string help;
-  std::vector<std::string> choices;
-  std::vector<std::string> default_value;  ///< see config::DefinitionValue
-  bool secret = false;                     ///< as a whole
-  std::vector<std::string> sink_types{};   ///< those that have the key; empty: all
+  std::string name;                  ///< the key, such as "max_age_s"
+  std::string type;                  ///< one of "integer", "boolean", "string", "list" or "choice"
+  std::string unit;                  ///< the unit of a number, or the form of a list's items
+  std::string help;                  ///< its meaning
+  std::vector<std::string> choices;  ///< the words of a choice
+  /// The items of a list, or else one value of that `type`.
+  std::vector<std::string> default_value;
+  bool secret = false;                    ///< its whole value is a secret
+  std::vector<std::string> sink_types{};  ///< the types of sinks that have the key; empty: all
   SKALD_RECORD(name, type, unit, help, choices, default_value, secret, sink_types)
 };
 
 struct KeyList {
-  std::vector<KeyInfo> keys;
+  std::vector<KeyInfo> keys;  ///< the keys that commands can set
   SKALD_RECORD(keys)
 };
 
@@ -68,20 +69,20 @@ struct ListKeys {
 };
 
 struct KeyValue {
-  std::string name;
-  std::vector<std::string> value;  ///< see config::DefinitionValue
+  std::string name;                ///< the key, such as "max_age_s"
+  std::vector<std::string> value;  ///< the items of a list, or else one value of that `type`
   SKALD_RECORD(name, value)
 };
 
 struct DefinitionInfo {
-  std::string kind;
-  std::string name;
-  std::vector<KeyValue> keys{};  ///< those that do not have their defaults
+  std::string kind;              ///< one of "sink" or "bridge"
+  std::string name;              ///< its name
+  std::vector<KeyValue> keys{};  ///< the keys that do not have their defaults; secrets are hidden
   SKALD_RECORD(kind, name, keys)
 };
 
 struct DefinitionList {
-  std::vector<DefinitionInfo> definitions;
+  std::vector<DefinitionInfo> definitions;  ///< all sinks and bridges
   SKALD_RECORD(definitions)
 };
 

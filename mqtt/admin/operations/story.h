@@ -16,25 +16,25 @@ inline constexpr std::uint64_t kStoryEventsMax = 50;
 
 /// The traffic of one connection. Bytes are those of all packets.
 struct ClientCounts {
-  std::uint64_t received = 0;  ///< messages from the client
-  std::uint64_t received_bytes = 0;
-  std::uint64_t sent = 0;
-  std::uint64_t sent_bytes = 0;
+  std::uint64_t received = 0;        ///< messages from the client
+  std::uint64_t received_bytes = 0;  ///< bytes of all packets from the client
+  std::uint64_t sent = 0;            ///< messages to the client
+  std::uint64_t sent_bytes = 0;      ///< bytes of all packets to the client
   SKALD_RECORD(received, received_bytes, sent, sent_bytes)
 };
 
 struct StoryEvent {
-  std::uint64_t at_ms = 0;  ///< since 1970, by the clock of `node`
-  std::string event;        ///< "connected", "disconnected" or "refused"
-  NodeId node;
-  std::string address;
-  std::string user;
-  std::string reason{};  ///< one word, such as "keepalive_timeout" or "bad_credentials"
-  std::string detail{};
-  /// The time of the connect, or of the first of several equal refusals.
+  std::uint64_t at_ms = 0;  ///< when it happened, in ms since 1970, by the clock of `node`
+  std::string event;        ///< one of "connected", "disconnected" or "refused"
+  NodeId node;              ///< the node that had the connection
+  std::string address;      ///< the client's address
+  std::string user;         ///< its user name; empty: anonymous
+  std::string reason{};     ///< why it ended or was refused, such as "keepalive_timeout"
+  std::string detail{};     ///< more about the reason, if there is any
+  /// The time of the connect, or of the first of several equal refusals, in ms since 1970.
   std::uint64_t began_ms = 0;
   std::uint64_t times = 1;  ///< the number of those refusals
-  ClientCounts counts{};    ///< of a connection that has ended
+  ClientCounts counts{};    ///< the traffic of a connection that has ended
   SKALD_RECORD(at_ms, event, node, address, user, reason, detail, began_ms, times, counts)
 };
 

@@ -15,37 +15,36 @@
 namespace skald::admin {
 
 struct PartitionInfo {
-  std::uint64_t index = 0;
-  NodeId node;  ///< the leader of its range
-  std::uint64_t first_offset = 0;
-  std::uint64_t next_offset = 0;
-  std::uint64_t bytes = 0;
-  std::uint64_t oldest_age_s = 0;
-  std::uint64_t refused = 0;   ///< for lack of room; their publishers were told
-  std::uint64_t dropped = 0;   ///< QoS 0, for lack of room
-  std::uint64_t skipped = 0;   ///< offsets between those two that a restore has left out
-  std::uint64_t appended = 0;  ///< it counts messages, and does not leap with the offsets
+  std::uint64_t index = 0;         ///< the partition's number, from 0
+  NodeId node;                     ///< the node that leads its range
+  std::uint64_t first_offset = 0;  ///< the offset of its oldest message
+  std::uint64_t next_offset = 0;   ///< the offset that the next message gets
+  std::uint64_t bytes = 0;         ///< the size of its messages
+  std::uint64_t oldest_age_s = 0;  ///< the age of its oldest message
+  std::uint64_t refused = 0;       ///< messages refused for lack of room; publishers were told
+  std::uint64_t dropped = 0;       ///< messages of QoS 0 dropped for lack of room
+  std::uint64_t skipped = 0;       ///< offsets that a restore has left out
+  std::uint64_t appended = 0;      ///< messages appended so far
   SKALD_RECORD(index, node, first_offset, next_offset, bytes, oldest_age_s, refused, dropped,
                skipped, appended)
 };
 
 struct StreamInfo {
-  std::string tenant;
-  std::string name;
-  std::string filter;
-  std::uint64_t max_bytes = 0;
-  std::uint64_t max_age_s = 0;
-  std::uint64_t replay_rate = 0;
-  std::uint64_t partitions = 0;
-  std::uint64_t key_levels = 0;
-  std::vector<PartitionInfo> parts{};  ///< those whose leaders have answered
-  // These sum up `parts`.
-  std::uint64_t messages = 0;
-  std::uint64_t bytes = 0;
-  std::uint64_t oldest_age_s = 0;
-  std::uint64_t appended = 0;
-  std::uint64_t refused = 0;
-  std::uint64_t dropped = 0;
+  std::string tenant;                  ///< its tenant
+  std::string name;                    ///< the stream's name
+  std::string filter;                  ///< the topics that it keeps
+  std::uint64_t max_bytes = 0;         ///< the size beyond which the oldest messages are erased
+  std::uint64_t max_age_s = 0;         ///< the age at which messages are erased; 0: no limit
+  std::uint64_t replay_rate = 0;       ///< the most messages a second for one reader; 0: no limit
+  std::uint64_t partitions = 0;        ///< the number of its partitions
+  std::uint64_t key_levels = 0;        ///< the topic levels that choose the partition; 0: automatic
+  std::vector<PartitionInfo> parts{};  ///< the partitions whose leaders have answered
+  std::uint64_t messages = 0;          ///< the number of messages in `parts`
+  std::uint64_t bytes = 0;             ///< their size
+  std::uint64_t oldest_age_s = 0;      ///< the age of the oldest of them
+  std::uint64_t appended = 0;          ///< messages appended so far
+  std::uint64_t refused = 0;           ///< messages refused for lack of room
+  std::uint64_t dropped = 0;           ///< messages of QoS 0 dropped for lack of room
   SKALD_RECORD(tenant, name, filter, max_bytes, max_age_s, replay_rate, partitions, key_levels,
                parts, messages, bytes, oldest_age_s, appended, refused, dropped)
 };
@@ -55,9 +54,9 @@ struct StreamInfo {
 bool unite(std::vector<StreamInfo>& rows, std::uint64_t limit);
 
 struct Streams {
-  Scope scope;
-  std::vector<StreamInfo> streams;
-  bool more = false;
+  Scope scope;                      ///< the nodes that have answered
+  std::vector<StreamInfo> streams;  ///< the streams, by tenant and name
+  bool more = false;                ///< there are more rows
   SKALD_RECORD(scope, streams, more)
 };
 
@@ -144,22 +143,21 @@ struct PastMessage {
   /// Longer payloads are cut.
   static constexpr std::size_t kPayloadMax = 1 << 20;
 
-  std::string time;               ///< of its receipt, in RFC 3339
-  std::uint64_t received_ms = 0;  ///< the same, since 1970
-  std::string topic;
-  std::string payload;
-  std::string encoding;     ///< "text", or "base64" if the payload is not plain text
-  std::uint64_t bytes = 0;  ///< of the whole payload
-  std::uint64_t qos = 0;
-  bool retain = false;
-  std::uint64_t partition = 0;
-  std::uint64_t offset = 0;
-  // The properties of MQTT 5; empty or false: not sent.
-  std::string content_type{};
-  bool payload_is_utf8 = false;
-  std::string response_topic{};
-  std::string correlation_data{};  ///< always in Base64
-  std::vector<UserProperty> user_properties{};
+  std::string time;                ///< when it came, such as "2026-01-31T12:00:00.000Z"
+  std::uint64_t received_ms = 0;   ///< the same time, in ms since 1970
+  std::string topic;               ///< its topic
+  std::string payload;             ///< its payload, cut at 1 MiB
+  std::string encoding;            ///< of `payload`: one of "text" or "base64"
+  std::uint64_t bytes = 0;         ///< the size of the whole payload
+  std::uint64_t qos = 0;           ///< the QoS with which it was published
+  bool retain = false;             ///< it was published with the retain flag
+  std::uint64_t partition = 0;     ///< the stream's partition that has it
+  std::uint64_t offset = 0;        ///< its position in that partition
+  std::string content_type{};      ///< its Content Type; empty: none
+  bool payload_is_utf8 = false;    ///< its Payload Format Indicator says text
+  std::string response_topic{};    ///< its Response Topic; empty: none
+  std::string correlation_data{};  ///< its Correlation Data, always in Base64
+  std::vector<UserProperty> user_properties{};  ///< its User Properties, in order
   SKALD_RECORD(time, received_ms, topic, payload, encoding, bytes, qos, retain, partition, offset,
                content_type, payload_is_utf8, response_topic, correlation_data, user_properties)
 };
@@ -169,11 +167,11 @@ PastMessage past_message(const mqtt::Publication& message, std::uint32_t partiti
                          stream::Offset offset);
 
 struct History {
-  std::string stream;
-  std::vector<PastMessage> messages;
-  bool more = false;
-  std::string next;    ///< pass as `after`
-  std::string format;  ///< as it was asked for
+  std::string stream;                 ///< the stream that was read
+  std::vector<PastMessage> messages;  ///< one page of its messages
+  bool more = false;                  ///< there are more rows
+  std::string next;                   ///< pass it as `after` to get the next page
+  std::string format;                 ///< the format that was asked for. One of kHistoryFormats
   SKALD_RECORD(stream, messages, more, next, format)
 };
 

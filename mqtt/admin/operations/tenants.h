@@ -13,16 +13,16 @@
 namespace skald::admin {
 
 struct TenantInfo {
-  std::string name;
-  std::string source;  ///< "file", "stored" or "deleted"
-  bool disabled = false;
-  bool purging = false;  ///< it is deleted, and cannot be added again yet
+  std::string name;       ///< the tenant's name, such as "shop"
+  std::string source;     ///< where it is defined: one of "file", "stored" or "deleted"
+  bool disabled = false;  ///< its clients are refused
+  bool purging = false;   ///< it is deleted, and cannot be added again yet
   SKALD_RECORD(name, source, disabled, purging)
 };
 
 struct Tenants {
-  std::vector<TenantInfo> tenants;
-  bool more = false;
+  std::vector<TenantInfo> tenants;  ///< the tenants, by name
+  bool more = false;                ///< there are more rows
   SKALD_RECORD(tenants, more)
 };
 
@@ -79,13 +79,12 @@ struct DeleteTenant : Deletion {
 
 /// One limit of a tenant. An on/off setting has the values 0 and 1.
 struct LimitInfo {
-  std::string tenant;
-  std::string name;
-  std::uint64_t value = 0;
+  std::string tenant;            ///< the tenant that has this limit
+  std::string name;              ///< the limit. One of limit_names()
+  std::uint64_t value = 0;       ///< the value in force; for a switch 0 or 1; for a word its index
   std::uint64_t configured = 0;  ///< the value configured on the asked node
   bool changed = false;          ///< an operator has overridden the configured value
-  /// True if `used` is valid. Usage is tracked only for limits on a tenant's totals. Most of these
-  /// totals are not tracked until their limit is set.
+  /// `used` is valid. Only totals are counted, and most of them only once their limit is set.
   bool counted = false;
   /// The usage in the whole cluster. For a rate limit, this is the demand in the last second.
   std::uint64_t used = 0;
@@ -93,9 +92,9 @@ struct LimitInfo {
 };
 
 struct Limits {
-  NodeId asked;
-  std::vector<LimitInfo> limits;
-  bool more = false;
+  NodeId asked;                   ///< the node that was asked
+  std::vector<LimitInfo> limits;  ///< the limits
+  bool more = false;              ///< there are more rows
   SKALD_RECORD(asked, limits, more)
 };
 
@@ -155,27 +154,27 @@ struct SetLimit {
 
 /// The traffic of one tenant on one node.
 struct MeterReading {
-  NodeId node;
-  std::uint64_t since_ms = 0;  ///< when the counters began at 0
-  std::uint64_t clients = 0;   ///< connected now
-  std::uint64_t connects = 0;
-  std::uint64_t received = 0;  ///< messages
-  std::uint64_t sent = 0;
-  std::uint64_t received_bytes = 0;  ///< of all MQTT packets
-  std::uint64_t sent_bytes = 0;
+  NodeId node;                       ///< the node that has counted
+  std::uint64_t since_ms = 0;        ///< when the counters began at 0, in ms since 1970
+  std::uint64_t clients = 0;         ///< the clients that are connected now
+  std::uint64_t connects = 0;        ///< the connections so far
+  std::uint64_t received = 0;        ///< messages from clients
+  std::uint64_t sent = 0;            ///< messages to clients
+  std::uint64_t received_bytes = 0;  ///< bytes of all MQTT packets from clients
+  std::uint64_t sent_bytes = 0;      ///< bytes of all MQTT packets to clients
   SKALD_RECORD(node, since_ms, clients, connects, received, sent, received_bytes, sent_bytes)
 };
 
 struct TenantMeters {
-  std::string tenant;
-  std::vector<MeterReading> nodes;
+  std::string tenant;               ///< the tenant's name
+  std::vector<MeterReading> nodes;  ///< its counters on each node
   SKALD_RECORD(tenant, nodes)
 };
 
 struct Meters {
-  Scope scope;
-  std::vector<TenantMeters> tenants;
-  bool more = false;
+  Scope scope;                        ///< the nodes that have answered
+  std::vector<TenantMeters> tenants;  ///< the tenants, by name
+  bool more = false;                  ///< there are more rows
   SKALD_RECORD(scope, tenants, more)
 };
 

@@ -94,29 +94,30 @@ inline std::span<const Message> messages_of(const Question& question) {
 
 /// One line of a trace: a packet that was sent or received, or what the broker did with a message.
 struct TraceLine {
-  std::uint64_t at_ms = 0;  ///< since 1970, by the clock of `node`
-  NodeId node;
-  std::string client;  ///< client id; empty: not about a single client
-  std::string event;   ///< "received", "sent", "not read", "refused", "passed on", "queued",
-                       ///< "dropped" or "closed"
-  std::string packet;  ///< packet type, such as "PUBLISH"; empty: not about a packet
-  std::uint64_t packet_id = 0;
-  std::string topic;  ///< a topic, or the filter of a subscription
-  std::uint64_t qos = 0;
-  std::uint64_t bytes = 0;    ///< payload size
-  std::string reason;         ///< an explanation, if any
-  std::string remote_text{};  ///< the Reason String of a client's packet
+  std::uint64_t at_ms = 0;  ///< when it happened, in ms since 1970, by the clock of `node`
+  NodeId node;              ///< the node on which it happened
+  std::string client;       ///< client id; empty: not about a single client
+  /// One of "received", "sent", "not read", "refused", "passed on", "queued", "dropped" or
+  /// "closed".
+  std::string event;
+  std::string packet;           ///< packet type, such as "PUBLISH"; empty: not about a packet
+  std::uint64_t packet_id = 0;  ///< the Packet Identifier; 0: none
+  std::string topic;            ///< a topic, or the filter of a subscription
+  std::uint64_t qos = 0;        ///< the QoS of the message
+  std::uint64_t bytes = 0;      ///< payload size
+  std::string reason;           ///< an explanation, if any
+  std::string remote_text{};    ///< the Reason String of a client's packet; empty for the role read
   SKALD_RECORD(at_ms, node, client, event, packet, packet_id, topic, qos, bytes, reason,
                remote_text)
 };
 
 struct Trace {
-  Scope scope;
-  std::vector<TraceLine> lines;  ///< sorted by time
+  Scope scope;                   ///< the nodes that have answered
+  std::vector<TraceLine> lines;  ///< the events, sorted by time
   std::uint64_t left_out = 0;    ///< lower bound on the number of lines that were dropped
   std::string next;              ///< pass as `after` to get the following lines
   bool more = false;             ///< more lines are already available
-  bool busy = false;  ///< Some lines are missing, because a loop was running too many other traces.
+  bool busy = false;             ///< lines are missing, because too many other traces are running
   SKALD_RECORD(scope, lines, left_out, next, more, busy)
 };
 
@@ -164,18 +165,16 @@ struct ReceiverInfo {
   /// How the message would reach the receiver, such as "connected" or "through its queue", or why
   /// it would not.
   std::string way;
-  /// The node that the client is connected to. 0 if the client is offline, or if the route does not
-  /// tell its node.
-  NodeId node;
-  std::uint64_t qos = 0;
+  NodeId node;            ///< the node of its connection, if it has one and the route tells it
+  std::uint64_t qos = 0;  ///< the QoS of its subscription
   bool no_local = false;  ///< the No Local option
   SKALD_RECORD(client, filter, group, way, node, qos, no_local)
 };
 
 struct Route {
-  Scope scope;
-  std::vector<ReceiverInfo> receivers;  ///< sorted by group, client and filter
-  bool more = false;
+  Scope scope;                          ///< the nodes that have answered
+  std::vector<ReceiverInfo> receivers;  ///< the receivers, by group, client and filter
+  bool more = false;                    ///< there are more rows
   SKALD_RECORD(scope, receivers, more)
 };
 
@@ -221,20 +220,20 @@ struct ShowRoute {
 };
 
 struct RetainedMessage {
-  std::string tenant;
-  std::string topic;
-  std::uint64_t qos = 0;
+  std::string tenant;             ///< its tenant
+  std::string topic;              ///< its topic
+  std::uint64_t qos = 0;          ///< the QoS with which it was published
   std::uint64_t bytes = 0;        ///< payload size
-  std::string payload;            ///< may be truncated
-  std::uint64_t received_ms = 0;  ///< since 1970
-  std::uint64_t expires_ms = 0;   ///< since 1970; 0: never
+  std::string payload;            ///< the first 256 bytes of its payload; empty for the role read
+  std::uint64_t received_ms = 0;  ///< when it came, in ms since 1970
+  std::uint64_t expires_ms = 0;   ///< its expiry, in ms since 1970; 0: never
   SKALD_RECORD(tenant, topic, qos, bytes, payload, received_ms, expires_ms)
 };
 
 struct Retained {
-  NodeId asked;
-  std::vector<RetainedMessage> messages;
-  bool more = false;
+  NodeId asked;                           ///< the node that was asked
+  std::vector<RetainedMessage> messages;  ///< the messages, by topic
+  bool more = false;                      ///< there are more rows
   SKALD_RECORD(asked, messages, more)
 };
 

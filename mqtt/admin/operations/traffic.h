@@ -18,19 +18,19 @@ inline constexpr std::uint64_t kSpareRows = 200;
 
 /// The publishes of a client, or to a topic or branch of topics.
 struct TrafficInfo {
-  std::string tenant;
-  std::string name;
-  std::uint64_t messages_per_hour = 0;
-  std::uint64_t bytes_per_hour = 0;  ///< of payloads
-  std::uint64_t last_ms = 0;         ///< the newest sample, since 1970
+  std::string tenant;                   ///< its tenant
+  std::string name;                     ///< the client id, topic or branch of topics
+  std::uint64_t messages_per_hour = 0;  ///< its rate of publishes
+  std::uint64_t bytes_per_hour = 0;     ///< its rate of payload bytes
+  std::uint64_t last_ms = 0;            ///< its newest sample, in ms since 1970
   SKALD_RECORD(tenant, name, messages_per_hour, bytes_per_hour, last_ms)
 };
 
 struct ConnectsInfo {
-  std::string tenant;
-  std::string name;
-  std::uint64_t connects = 0;
-  std::uint64_t last_ms = 0;
+  std::string tenant;          ///< the client's tenant
+  std::string name;            ///< the client id
+  std::uint64_t connects = 0;  ///< how often it has connected in that time
+  std::uint64_t last_ms = 0;   ///< its last connect, in ms since 1970
   SKALD_RECORD(tenant, name, connects, last_ms)
 };
 
@@ -51,11 +51,11 @@ struct TrafficQuestion {
 };
 
 struct Busiest {
-  Scope scope;
-  std::uint64_t messages_per_hour = 0;  ///< of all clients
-  std::uint64_t bytes_per_hour = 0;
-  std::vector<TrafficInfo> clients;
-  std::vector<TrafficInfo> topics;
+  Scope scope;                           ///< the nodes that have answered
+  std::uint64_t messages_per_hour = 0;   ///< the rate of publishes of all clients
+  std::uint64_t bytes_per_hour = 0;      ///< their rate of payload bytes
+  std::vector<TrafficInfo> clients;      ///< the clients that publish most
+  std::vector<TrafficInfo> topics;       ///< the topics that get most
   std::vector<ConnectsInfo> reconnects;  ///< the clients that have connected more than once
   SKALD_RECORD(scope, messages_per_hour, bytes_per_hour, clients, topics, reconnects)
 };
@@ -78,10 +78,10 @@ struct ShowBusiest : TrafficQuestion {
 };
 
 struct RecentTopics {
-  Scope scope;
-  /// A name that is longer than the prefix, and ends with a slash, is a branch.
+  Scope scope;  ///< the nodes that have answered
+  /// A name that is longer than the prefix, and ends with a slash, is a branch of topics.
   std::vector<TrafficInfo> topics;
-  bool more = false;
+  bool more = false;  ///< there are more rows
   SKALD_RECORD(scope, topics, more)
 };
 
@@ -107,19 +107,19 @@ struct ListTopics : TrafficQuestion {
 };
 
 struct LatestMessage {
-  std::string topic;
-  std::string client;
-  std::string payload;      ///< its first KiB
-  std::string encoding;     ///< "text", or "base64" if the payload is not plain text
-  std::uint64_t bytes = 0;  ///< of the whole payload
-  std::uint64_t received_ms = 0;
+  std::string topic;              ///< its topic
+  std::string client;             ///< the client id of its publisher
+  std::string payload;            ///< the first KiB of its payload; empty for the role read
+  std::string encoding;           ///< of `payload`: one of "text" or "base64"
+  std::uint64_t bytes = 0;        ///< the size of the whole payload
+  std::uint64_t received_ms = 0;  ///< when it came, in ms since 1970
   SKALD_RECORD(topic, client, payload, encoding, bytes, received_ms)
 };
 
 struct Latest {
-  Scope scope;
-  std::vector<LatestMessage> messages;
-  bool more = false;
+  Scope scope;                          ///< the nodes that have answered
+  std::vector<LatestMessage> messages;  ///< one for each topic
+  bool more = false;                    ///< there are more rows
   SKALD_RECORD(scope, messages, more)
 };
 

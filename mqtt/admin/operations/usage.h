@@ -12,49 +12,49 @@ namespace skald::admin {
 
 /// One budget of one node.
 struct BudgetInfo {
-  std::string budget;
-  NodeId node;
-  std::string unit;  ///< "bytes" or "count"
-  std::uint64_t size = 0;
-  std::uint64_t free = 0;
+  std::string budget;           ///< the resource, such as "disk"
+  NodeId node;                  ///< the node that has it
+  std::string unit;             ///< of its numbers: one of "bytes" or "count"
+  std::uint64_t size = 0;       ///< the whole budget
+  std::uint64_t free = 0;       ///< the part that nobody holds
   bool full = false;            ///< a tenant has used up its share, or nothing is free
-  std::uint64_t full_in_s = 0;  ///< at the present rate; 0: not in sight, or full already
+  std::uint64_t full_in_s = 0;  ///< time left at the present rate; 0: not in sight, or full
   bool counts = true;           ///< false while the node is drained, or its disk refuses writes
   SKALD_RECORD(budget, node, unit, size, free, full, full_in_s, counts)
 };
 
 /// A tenant's part of a budget, on the node where it has the least room.
 struct ShareInfo {
-  std::string budget;
-  std::string tenant;
-  NodeId node;
-  std::string unit;
-  std::uint64_t held = 0;
-  std::uint64_t share = 0;  ///< at which it stops, if no other tenant grows
-  bool full = false;
-  std::uint64_t full_in_s = 0;
-  bool counts = true;
+  std::string budget;           ///< the resource, such as "disk"
+  std::string tenant;           ///< the tenant that holds a part of it
+  NodeId node;                  ///< the node where the tenant has the least room
+  std::string unit;             ///< of its numbers: one of "bytes" or "count"
+  std::uint64_t held = 0;       ///< the part that the tenant holds
+  std::uint64_t share = 0;      ///< the amount at which it stops, if no other tenant grows
+  bool full = false;            ///< the tenant has used up its share
+  std::uint64_t full_in_s = 0;  ///< time left at the present rate; 0: not in sight, or full
+  bool counts = true;           ///< false while the node is drained, or its disk refuses writes
   SKALD_RECORD(budget, tenant, node, unit, held, share, full, full_in_s, counts)
 };
 
 /// A persistent session, a queue or the partition of a stream that has messages; or the Sparkplug
 /// births in the queue of a sink.
 struct HolderInfo {
-  std::string kind;  ///< "session", "queue", "stream" or "births"
-  std::string tenant;
-  std::string name;
-  std::uint64_t messages = 0;
-  std::uint64_t bytes = 0;
+  std::string kind;  ///< one of "session", "queue", "stream" or "births" (of Sparkplug, in a sink)
+  std::string tenant;              ///< its tenant
+  std::string name;                ///< the client id, or the name of the queue or stream
+  std::uint64_t messages = 0;      ///< the number of its messages
+  std::uint64_t bytes = 0;         ///< their size
   bool connected = false;          ///< it has a client or consumer
-  std::uint64_t used_percent = 0;  ///< of its nearest limit: its own, or a share of disk or memory
+  std::uint64_t used_percent = 0;  ///< of its nearest limit: its own, or its tenant's share
   SKALD_RECORD(kind, tenant, name, messages, bytes, connected, used_percent)
 };
 
 struct RoomUsage {
-  Scope scope;
-  std::vector<BudgetInfo> budgets;
-  std::vector<ShareInfo> tenants;   ///< by budget, and the largest first
-  std::vector<HolderInfo> holders;  ///< the largest first
+  Scope scope;                      ///< the nodes that have answered
+  std::vector<BudgetInfo> budgets;  ///< each budget of each node
+  std::vector<ShareInfo> tenants;   ///< the tenants' parts, by budget, and the largest first
+  std::vector<HolderInfo> holders;  ///< the sessions, queues and streams, the largest first
   SKALD_RECORD(scope, budgets, tenants, holders)
 };
 

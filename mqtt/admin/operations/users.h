@@ -18,18 +18,18 @@
 namespace skald::admin {
 
 struct SecretMade {
-  std::string name;
-  std::string secret;
+  std::string name;    ///< the user or token
+  std::string secret;  ///< its secret, which is shown only now
   SKALD_RECORD(name, secret)
 };
 
 /// The answer to a successful command. The node keeps only hashes of the secrets, so it cannot show
 /// them again.
 struct Saved {
-  std::string text;
-  std::vector<SecretMade> secrets{};
+  std::string text;                     ///< what the command has done
+  std::vector<SecretMade> secrets{};    ///< the secrets that it has made
   std::vector<std::string> left_out{};  ///< deleted users, which an import does not bring back
-  std::vector<std::string> notes{};
+  std::vector<std::string> notes{};     ///< warnings for the operator
   SKALD_RECORD(text, secrets, left_out, notes)
 };
 
@@ -43,24 +43,24 @@ inline std::string saved_text(const Saved& answer, const ClusterStatus&) {
 }
 
 struct UserInfo {
-  std::string name;    ///< "tenant/user"
-  std::string source;  ///< "file", "stored" or "deleted"
-  std::string login;   ///< "password", "secret", "certificate", "access token" or "none"
-  bool disabled = false;
-  std::string roles{};
-  std::string client_id{};
-  /// Set if the user has no rules of its own. A listener or source may give it other roles.
+  std::string name;    ///< the tenant and the user, such as "shop/bob"
+  std::string source;  ///< where it is defined: one of "file", "stored" or "deleted"
+  /// How it logs in: one of "password", "secret", "certificate", "access token" or "none".
+  std::string login;
+  bool disabled = false;    ///< its logins are refused
+  std::string roles{};      ///< its roles, separated by commas
+  std::string client_id{};  ///< the only client id that it may use; empty: any
+  /// Its roles if it has no rules of its own. A listener or a login source may give it others.
   std::string default_roles{};
-  std::string certificate{};  ///< its SHA-256
-  /// If the user's old credential is still valid: when it ends, in ms since 1970.
-  std::uint64_t old_until_ms = 0;
+  std::string certificate{};       ///< the SHA-256 of its certificate, if it logs in by one
+  std::uint64_t old_until_ms = 0;  ///< when its replaced secret ends, in ms since 1970; 0: none
   SKALD_RECORD(name, source, login, disabled, roles, client_id, default_roles, certificate,
                old_until_ms)
 };
 
 struct Users {
-  std::vector<UserInfo> users;
-  bool more = false;
+  std::vector<UserInfo> users;  ///< the users, by name
+  bool more = false;            ///< there are more rows
   SKALD_RECORD(users, more)
 };
 
@@ -260,14 +260,14 @@ struct FindUsersInUse {
 };
 
 struct RoleInfo {
-  std::string name;
-  std::string rules;  ///< one rule per line
+  std::string name;   ///< the role's name
+  std::string rules;  ///< its rules, one in each line
   SKALD_RECORD(name, rules)
 };
 
 struct Roles {
-  std::vector<RoleInfo> roles;
-  bool more = false;
+  std::vector<RoleInfo> roles;  ///< the roles, by name
+  bool more = false;            ///< there are more rows
   SKALD_RECORD(roles, more)
 };
 
@@ -320,19 +320,19 @@ struct DeleteRole : Named {
 };
 
 struct TokenInfo {
-  std::string name;
-  std::string source;            ///< "file" or "stored"
-  std::string role;              ///< the role's name, or "disabled"
-  std::string tenant{};          ///< empty: the token is not confined
-  std::string topics{};          ///< the filters of the roles publish and send, separated by commas
-  std::uint64_t expires_ms = 0;  ///< since 1970; 0: never
-  bool expired = false;
-  std::uint64_t used_ms = 0;  ///< its last use at any node, to a minute, since 1970; 0: none
+  std::string name;      ///< the token's name
+  std::string source;    ///< where it is defined: one of "file" or "stored"
+  std::string role;      ///< one of "read", "watch", "operate", "publish", "send" or "disabled"
+  std::string tenant{};  ///< the only tenant that it reaches; empty: all
+  std::string topics{};  ///< the filters of the roles publish and send, separated by commas
+  std::uint64_t expires_ms = 0;  ///< when it expires, in ms since 1970; 0: never
+  bool expired = false;          ///< that time has passed
+  std::uint64_t used_ms = 0;     ///< its last use, to a minute, in ms since 1970; 0: none
   SKALD_RECORD(name, source, role, tenant, topics, expires_ms, expired, used_ms)
 };
 
 struct Tokens {
-  std::vector<TokenInfo> tokens;
+  std::vector<TokenInfo> tokens;  ///< the stored tokens, and those of this node's file
   SKALD_RECORD(tokens)
 };
 
@@ -406,17 +406,17 @@ struct DeleteToken : Named {
 };
 
 struct BanInfo {
-  std::string kind;
-  std::string tenant;
-  std::string name;
+  std::string kind;            ///< the thing that is banned: one of "client", "user" or "address"
+  std::string tenant;          ///< the tenant of the client or user; empty for an address
+  std::string name;            ///< the client id, user, address or network
   std::uint64_t until_ms = 0;  ///< when the ban ends, in ms since 1970; 0: never
-  std::string reason;
+  std::string reason;          ///< the operator's note
   SKALD_RECORD(kind, tenant, name, until_ms, reason)
 };
 
 struct Bans {
-  std::vector<BanInfo> bans;
-  std::string next;  ///< pass as `after` to get the next page; empty on the last page
+  std::vector<BanInfo> bans;  ///< the bans that are in force
+  std::string next;           ///< pass as `after` to get the next page; empty on the last page
   SKALD_RECORD(bans, next)
 };
 
