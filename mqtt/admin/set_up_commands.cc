@@ -96,8 +96,11 @@ class SetUpRun {
     for (const auto& [id, one] : setup::all_in(*node_.records())) {
       if (id.kind != setup::Kind::sink && id.kind != setup::Kind::bridge) continue;
       found.definitions.push_back({std::string(id.section()), id.name});
-      for (const auto& [key, value] : setup::concealed(id, one))
-        found.definitions.back().keys.push_back({key, value});
+      for (const auto& [key, value] : setup::concealed(id, one)) {
+        KeyValue& row = found.definitions.back().keys.emplace_back(KeyValue{key, value});
+        if (const config::Key* known = config::find_key(id.section(), key))
+          row.type = config::type_name(*known);
+      }
     }
     return Answer(std::move(found));
   }

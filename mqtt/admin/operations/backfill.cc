@@ -25,7 +25,7 @@ void Backfilled::add(Backfilled page) {
 
 Parameters BackfillSink::parameters() {
   return {
-      {"name", as_name(&name), "name", "name of the sink", kRequired},
+      {"name", as_name(&name), "name", "name of the sink, such as archive", kRequired},
       {"since", as_word(&since), "--since",
        "earliest, an age such as 90s, 15m, 24h or 7d, or 2026-01-31T12:00:00Z", kRequired},
       {"until", as_word(&until), "--until", "likewise; the messages before it. By default now"},

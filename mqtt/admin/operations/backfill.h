@@ -38,7 +38,7 @@ struct BackfillSink {
   using Answer = Backfilled;
   static constexpr OperationInfo kInfo{
       .name = "sink-backfill",
-      .help = "feed it past messages, from a stream that has its topics",
+      .help = "feed a sink past messages, from a stream that has its topics",
       .details =
           "The first request fixes the range, and sends nothing. While `more` is true, wait "
           "`pause_ms`, and ask again with `after` set to `next`. Any node can go on.",

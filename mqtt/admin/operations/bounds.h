@@ -6,7 +6,9 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -17,15 +19,22 @@ namespace skald::admin {
 struct Message;
 struct UserProperty;
 
+using Words = std::span<const std::string_view>;
+
 /// A pointer to a field of a question, with its bounds. Flags and ids need none. For the other
 /// types, the functions below make it.
 struct BoundedField
     : std::variant<std::string*, std::uint64_t*, bool*, NodeId*, RangeId*, std::vector<Message>*,
                    std::vector<UserProperty>*, std::vector<std::string>*> {
+  /// A number or flag that may be left out is a text in the question, and between nodes. Callers of
+  /// the API see its real type. That of a `setting` depends on another parameter.
+  enum class Holds : std::uint8_t { text, number, flag, setting };
   struct Bounds {
     std::uint64_t least = 0;  ///< of a number
     std::uint64_t most = 0;   ///< the greatest number, or the most items of a list
     std::uint64_t bytes = 0;  ///< of a text, or of all texts in a list together
+    Words words{};            ///< if any, a text is one of these, or empty
+    Holds holds = Holds::text;
   };
 
   BoundedField(bool* flag) : variant(flag) {}
@@ -41,8 +50,15 @@ inline constexpr std::uint64_t kDataBytes = 1 << 20;
 inline BoundedField text_up_to(std::string* text, std::uint64_t bytes) {
   return {text, {.bytes = bytes}};
 }
-/// A keyword, a number, a time, or the id of a plan.
+/// A short name, a time, or the id of a plan.
 inline BoundedField as_word(std::string* text) { return text_up_to(text, 256); }
+inline BoundedField one_of(std::string* text, Words words) {
+  return {text, {.bytes = 256, .words = words}};
+}
+inline BoundedField holding(std::string* text,
+                            BoundedField::Holds what = BoundedField::Holds::number) {
+  return {text, {.bytes = 256, .holds = what}};
+}
 /// The name of a tenant, stream, sink or file; a short note.
 inline BoundedField as_name(std::string* text) { return text_up_to(text, 1024); }
 /// Anything that MQTT carries as a string, such as a client id, user name, topic or filter.

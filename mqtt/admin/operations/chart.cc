@@ -48,7 +48,8 @@ ChartPage DrawChart::answer() const {
 
 Parameters ShowChart::parameters() {
   return {tenant_parameter(tenant),
-          {"filter", as_string(&filter), "filter", "a topic, or a topic filter", kRequired},
+          {"filter", as_string(&filter), "filter", "a topic, or a topic filter such as sensors/#",
+           kRequired},
           {"field", text_up_to(&field, sink::Chart::kNameBytes), "--field",
            "the number, by its JSON keys joined with _; a bare one is `value`"},
           {"by", text_up_to(&by, sink::Chart::kByBytes), "--by",

@@ -135,7 +135,8 @@ struct ClearRetained : BulkDeletion {
   Parameters parameters() {
     return {
         tenant_parameter(tenant),
-        {"filter", as_string(&filter), "filter", "a topic, or a topic filter", kRequired},
+        {"filter", as_string(&filter), "filter", "a topic, or a topic filter such as sensors/#",
+         kRequired},
         {"older", as_word(&older), "--older", "only messages of at least this age, such as 30d"},
         dry_run_parameter()};
   }
@@ -159,7 +160,8 @@ struct PurgeTenant : BulkDeletion {
       .role = config::Role::operate};
 
   Parameters parameters() {
-    return {{"name", as_name(&tenant), "name", "its name", kRequired}, dry_run_parameter()};
+    return {{"name", as_name(&tenant), "name", "its name, such as shop", kRequired},
+            dry_run_parameter()};
   }
   Status check() const { return check_tenant(); }
   std::vector<Difference> effects(const Deleted& done) const {

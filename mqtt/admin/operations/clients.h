@@ -50,7 +50,7 @@ struct ClientInfo {
 };
 
 inline Parameter id_parameter(std::string& id) {
-  return {"id", as_string(&id), "client", "client id", kRequired, {}, true};
+  return {"id", as_string(&id), "client", "client id, such as meter-7", kRequired, {}, true};
 }
 
 /// Merges two rows about the same client. One comes from the loop that has its connection, and the
@@ -128,29 +128,28 @@ struct ListClients {
   std::string contains{};
 
   Parameters parameters() {
-    return {{"tenant", as_name(&tenant), "--tenant", "only this tenant"},
-            {"prefix",
-             as_string(&prefix),
-             "[prefix]",
-             "beginning of the client id",
-             !kRequired,
-             {},
-             true},
-            {"contains", as_string(&contains), "--contains",
-             "a part of the client id; also finds clients without a session that were seen lately"},
-            {"address", as_string(&address), "--address", "beginning of the client's address"},
-            {"user", as_string(&user), "--user", "beginning of the user's name"},
-            {"state", as_word(&state), "--state", "connected or away"},
-            {"sort", as_word(&sort), "--sort", "queue: the longest queues first, as one page"},
-            {"after_tenant", as_name(&after.tenant), "--after-tenant",
-             "tenant of the previous page's last client; defaults to the listed tenant"},
-            {"after_id", as_string(&after.id), "--after", "id of the previous page's last client"},
-            limit_parameter(limit)};
+    static constexpr std::string_view kStates[] = {"connected", "away"}, kSorts[] = {"queue"};
+    return {
+        {"tenant", as_name(&tenant), "--tenant", "only this tenant"},
+        {"prefix",
+         as_string(&prefix),
+         "[prefix]",
+         "beginning of the client id",
+         !kRequired,
+         {},
+         true},
+        {"contains", as_string(&contains), "--contains",
+         "a part of the client id; also finds clients without a session that were seen lately"},
+        {"address", as_string(&address), "--address", "beginning of the client's address"},
+        {"user", as_string(&user), "--user", "beginning of the user's name"},
+        {"state", one_of(&state, kStates), "--state", "connected or away"},
+        {"sort", one_of(&sort, kSorts), "--sort", "queue: the longest queues first, as one page"},
+        {"after_tenant", as_name(&after.tenant), "--after-tenant",
+         "tenant of the previous page's last client; defaults to the listed tenant"},
+        {"after_id", as_string(&after.id), "--after", "id of the previous page's last client"},
+        limit_parameter(limit)};
   }
   Status check() {
-    if (!state.empty() && state != "connected" && state != "away")
-      return Error{"state must be connected or away"};
-    if (!sort.empty() && sort != "queue") return Error{"sort must be queue"};
     if (!sort.empty() && !(after.id.empty() && address.empty()))
       return Error{"sort cannot be combined with after or address"};
     if (after.id.empty() || !after.tenant.empty()) return {};
@@ -364,8 +363,10 @@ struct Kick {
   std::string name;
 
   Parameters parameters() {
-    return {{"kind", as_word(&kind), "kind", "user or tenant", kRequired},
-            {"name", as_string(&name), "name", "USER or TENANT/USER; or the tenant", kRequired}};
+    static constexpr std::string_view kKinds[] = {"user", "tenant"};
+    return {{"kind", one_of(&kind, kKinds), "kind", "user or tenant", kRequired},
+            {"name", as_string(&name), "name", "a user, such as bob or shop/bob; or the tenant",
+             kRequired}};
   }
   Status check() const {
     const bool fits = (kind == "user" || kind == "tenant") && !name.empty();
@@ -401,7 +402,7 @@ struct SubscribeClient {
   Parameters parameters() {
     return {tenant_parameter(name.tenant),
             id_parameter(name.id),
-            {"filter", as_string(&filter), "filter", "topic filter", kRequired},
+            {"filter", as_string(&filter), "filter", "topic filter, such as sensors/#", kRequired},
             {"qos", between(&qos, 0, 2), "--qos", "0, 1 or 2"}};
   }
   Status check() const {
@@ -425,7 +426,8 @@ struct UnsubscribeClient {
   Parameters parameters() {
     return {tenant_parameter(name.tenant),
             id_parameter(name.id),
-            {"filter", as_string(&filter), "filter", "topic filter, as subscribed", kRequired}};
+            {"filter", as_string(&filter), "filter",
+             "topic filter as subscribed, such as sensors/#", kRequired}};
   }
 };
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -12,7 +13,10 @@
 
 namespace skald::admin {
 
-/// See docs/reference/problems.md. Times are in ms since 1970.
+/// The names of all kinds of problems.
+std::span<const std::string_view> problem_kinds();
+
+/// See docs/reference/problems.md.
 struct ProblemInfo {
   std::string kind;            ///< its kind, which `explain` describes. One of problem_kinds()
   std::string severity;        ///< one of "error" or "warning"
@@ -61,6 +65,8 @@ struct NodeInfo {
                other_files, denies, certificates, edge, scrubs, scrubbed_ms, scrub_percent, damage,
                rewritten)
 };
+
+inline constexpr std::string_view kStoreNames[] = {"dist", "inbox", "retain"};
 
 /// A range, and this node's copy of it.
 struct RangeInfo {

@@ -132,6 +132,18 @@ Status check_bounds(const Parameters& parameters) {
     }
     if (field.items().size() > bounds.most) return must("have at most", bounds.most, " items");
     if (bytes_in(field) > bounds.bytes) return must("have at most", bounds.bytes, " bytes");
+    // A longer list would make a poor error, so its operation words the refusal.
+    constexpr std::size_t kListedMax = 10;
+    if (bounds.words.empty() || bounds.words.size() > kListedMax || field.text().empty() ||
+        std::ranges::count(bounds.words, field.text()) > 0)
+      continue;
+    std::string text = one.name + std::string(" must be ");
+    for (const std::string_view& word : bounds.words)
+      text.append(word == bounds.words.front()  ? ""
+                  : word == bounds.words.back() ? " or "
+                                                : ", ")
+          .append(word);
+    return Error{text};
   }
   return {};
 }

@@ -189,9 +189,11 @@ struct SinkCommand {
   std::vector<std::string> with{};
 
   Parameters parameters() {
+    static constexpr std::string_view kActions[] = {"test", "skip"};
     return {
-        {"action", as_word(&action), "", "test or skip"},
-        {"name", as_name(&name), "[name]", "name of the sink; not needed with `select`"},
+        {"action", one_of(&action, kActions), "", "test or skip"},
+        {"name", as_name(&name), "[name]",
+         "name of the sink, such as archive; not needed with `select`"},
         {"select", as_string(&select), "--select", "try this SQL in place of its own"},
         {"with", list_up_to(&with, 1024, 64 << 10), "--with",
          "try KEY=VALUE, such as type=mqtt; repeat the key of a list"},

@@ -7,26 +7,15 @@
 
 namespace skald::admin {
 
-namespace {
-
-constexpr const char* kEntryKinds =
-    "problem, resolved, command, read, publish, refusal, election, node or gap";
-
-}  // namespace
-
 Parameters ReadJournal::parameters() {
   return {{"since", as_word(&since), "--since",
            "an age such as 12h, or a time such as 2026-01-31T22:00:00Z; 24h if absent"},
           {"until", as_word(&until), "--until", "an age or a time; now if absent"},
-          {"kind", as_word(&kind), "--kind", kEntryKinds},
+          {"kind", one_of(&kind, journal::kKindNames), "--kind",
+           "problem, resolved, command, read, publish, refusal, election, node or gap"},
           {"newest_first", &newest_first, {}, "begin with the newest entry"},
           {"after", as_cursor(&after), {}, "`next` of the previous page"},
           {"limit", between(&limit, 0, kRowsMax), {}, "entries of a page, up to 1000"}};
-}
-
-Status ReadJournal::check() const {
-  if (kind.empty() || std::ranges::count(journal::kKindNames, kind) > 0) return {};
-  return Error{std::string("kind must be ") + kEntryKinds};
 }
 
 std::string ReadJournal::view(const JournalPage& answer, const ClusterStatus&) {

@@ -7,6 +7,7 @@
 
 #include "mqtt/admin/operations/cluster_status.h"
 #include "mqtt/admin/operations/operation.h"
+#include "mqtt/journal/entry.h"
 
 namespace skald::admin {
 
@@ -50,7 +51,6 @@ struct ReadJournal {
   std::uint64_t limit = kRowsMax;
 
   Parameters parameters();
-  Status check() const;
   static std::string view(const JournalPage& answer, const ClusterStatus& status);
 };
 

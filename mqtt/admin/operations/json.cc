@@ -8,6 +8,7 @@
 #include "config/base/hex.h"
 #include "config/keys.h"
 #include "mqtt/admin/operations/rows.h"
+#include "mqtt/admin/operations/set_up.h"
 
 namespace skald::admin {
 
@@ -46,8 +47,17 @@ json_t* make_json(const FieldRef& value) {
       break;
   }
   json_t* const object = json_object();
-  for (const FieldRef& field : value.items())
-    json_object_set_new(object, std::string(field.name).c_str(), make_json(field));
+  json_t* key_value = nullptr;
+  for (const FieldRef& field : value.items()) {
+    json_t* const made = make_json(field);
+    json_object_set_new(object, std::string(field.name).c_str(), made);
+    if (is_key_value(value, field)) key_value = made;
+  }
+  if (json_array_size(key_value) != 1) return object;
+  const std::string_view type = json_string_value(json_object_get(object, "type"));
+  const char* const text = json_string_value(json_array_get(key_value, 0));
+  if (type == "integer" || type == "boolean")  // if that fails, the text stays
+    json_array_set_new(key_value, 0, json_loads(text, JSON_DECODE_ANY, nullptr));
   return object;
 }
 
@@ -61,6 +71,11 @@ std::string print(json_t* owned, std::size_t flags) {
 std::string print(json_t* owned) { return print(owned, JSON_INDENT(2)) + "\n"; }
 
 }  // namespace
+
+bool is_key_value(const FieldRef& record, const FieldRef& field) {
+  return field.name.ends_with("value") &&
+         (*record.type == typeid(KeyInfo) || *record.type == typeid(KeyValue));
+}
 
 std::string json_of(Answer answer) { return print(make_json(answer.record())); }
 std::string json_of(std::vector<NodeInfo> nodes) { return print(make_json(nodes)); }

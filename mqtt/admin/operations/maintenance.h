@@ -27,11 +27,13 @@ struct SetLogLevel {
       .role = config::Role::operate,
       .handler = {Handler::parts, Handler::own, Handler::asked, Handler::nothing}};
 
+  static constexpr std::string_view kLevels[] = {"error", "warning", "notice", "info", "debug"};
+
   std::string level;
 
   Parameters parameters() {
-    return {
-        {"level", as_word(&level), "level", "error, warning, notice, info or debug", kRequired}};
+    return {{"level", one_of(&level, kLevels), "level", "error, warning, notice, info or debug",
+             kRequired}};
   }
 };
 

@@ -39,17 +39,19 @@ Status check_properties(const Message& message) {
 }  // namespace
 
 Parameters Message::parameters() {
+  static constexpr std::string_view kEncodings[] = {"text", "base64"};
   return {
       topic_parameter(topic),
-      {"payload", as_data(&payload), "payload", "text"},
+      {"payload", as_data(&payload), "payload", "text such as open, or Base64; see the encoding"},
       {"qos", between(&qos, 0, 2), "--qos", "0, 1 or 2"},
       {"retain", &retain, "--retain", "retain the message for later subscribers"},
       {"payload_is_utf8", &payload_is_utf8, "--utf8", "tell receivers that the payload is text"},
-      {"encoding", as_word(&encoding), "--encoding",
+      {"encoding", one_of(&encoding, kEncodings), "--encoding",
        "of payload and correlation data: text or base64"},
       {"message_expiry_s", any_32_bits(&message_expiry_s), "--message-expiry-s",
        "seconds after which it is no longer delivered; 0: never"},
-      {"content_type", as_string(&content_type), "--content-type", "such as application/json"},
+      {"content_type", as_string(&content_type), "--content-type",
+       "the type of the payload, such as application/json"},
       {"response_topic", as_string(&response_topic), "--response-topic", "the topic for an answer"},
       {.name = "correlation_data",
        .value = text_up_to(&correlation_data, UINT16_MAX / 3 * 4),
@@ -69,7 +71,6 @@ Status Message::check() {
     if (Status done = decode_base64("correlation_data", correlation_data); !done) return done;
     encoding.clear();
   }
-  if (!encoding.empty() && encoding != "text") return Error{"encoding must be text or base64"};
   return check_properties(*this);
 }
 

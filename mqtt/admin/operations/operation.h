@@ -43,8 +43,8 @@ struct Parameter {
   /// The command-line syntax: "topic" is required, "[filter]" is optional, "--limit" is an option.
   /// Empty: not on the command line.
   std::string_view word{};
-  const char* help = "";
-  bool required = false;        ///< required in the HTTP API
+  const char* help = "";  ///< the words after "such as" are its example in the OpenAPI document
+  bool required = false;  ///< required in the HTTP API
   std::string_view if_empty{};  ///< the default that the node uses for an empty value
   bool is_client = false;       ///< the value is a client id, which the console can complete
   bool is_secret = false;       ///< the value is hidden in the audit log
@@ -60,6 +60,12 @@ Status check_bounds(const Parameters& parameters);
 /// Parameters that several questions have.
 Parameter tenant_parameter(std::string& tenant, std::string_view word = "--tenant");
 Parameter limit_parameter(std::uint64_t& limit);
+/// The names of a table's rows, for one_of().
+std::vector<std::string_view> names_of(const auto& rows) {
+  std::vector<std::string_view> names;
+  for (const auto& row : rows) names.push_back(row.name);
+  return names;
+}
 
 /// The actors that answer a question.
 struct Handler {
@@ -151,7 +157,9 @@ struct NamePage {
 struct Named {
   std::string name{};
 
-  Parameters parameters() { return {{"name", as_string(&name), "name", "its name", kRequired}}; }
+  Parameters parameters() {
+    return {{"name", as_string(&name), "name", "its name, such as shop", kRequired}};
+  }
 };
 
 /// The same for users and tenants, whose deletion leaves a record that refuses the name.

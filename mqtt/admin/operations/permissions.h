@@ -15,6 +15,9 @@ inline Parameter secret_parameter(Parameter parameter) {
   return parameter;
 }
 
+inline constexpr std::string_view kLoginWays[] = {"password", "certificate", "psk",
+                                                  "token",    "service",     "database"};
+
 struct DenialInfo {
   NodeId node;               ///< the node that has denied it
   std::string tenant;        ///< the client's tenant
@@ -92,14 +95,15 @@ struct ExplainPermission {
   std::uint64_t port = 0;
 
   Parameters parameters() {
-    return {{"name", as_string(&name), "user", "USER or TENANT/USER; - for an anonymous client",
-             kRequired},
-            {"action", as_word(&action), "action", "publish, subscribe or receive", kRequired},
-            {"topic", as_string(&topic), "topic", "a topic, or the filter of a subscription",
-             kRequired},
+    return {{"name", as_string(&name), "user",
+             "a user, such as bob or shop/bob; - for an anonymous client", kRequired},
+            {"action", one_of(&action, auth::kActionNames), "action",
+             "publish, subscribe or receive", kRequired},
+            {"topic", as_string(&topic), "topic",
+             "a topic, such as sensors/7, or the filter of a subscription", kRequired},
             {"client_id", as_string(&client_id), "--client-id",
              "its client id; if absent, one that it may use"},
-            {"by", as_word(&by), "--by",
+            {"by", one_of(&by, kLoginWays), "--by",
              "how it logs in: password, certificate, psk, token, service or database"},
             {"port", between(&port, 0, UINT16_MAX), "--listener", "the port of its listener"}};
   }
@@ -156,11 +160,12 @@ struct TestLogin {
 
   Parameters parameters() {
     return {
-        {"name", as_string(&name), "user", "the user name, as the client sends it", kRequired},
+        {"name", as_string(&name), "user", "the user name, as the client sends it, such as bob",
+         kRequired},
         secret_parameter({"password", as_string(&password), {}, "if absent, it is not checked"}),
         {"client_id", as_string(&client_id), "--client-id", "its client id; if absent, the name"},
         {"address", as_word(&address), "--address", "its IP address; if absent, 127.0.0.1"},
-        {"by", as_word(&by), "--by",
+        {"by", one_of(&by, kLoginWays), "--by",
          "suppose that a certificate, psk, token or service has admitted it"},
         {"port", between(&port, 0, UINT16_MAX), "--listener", "the port of its listener"}};
   }

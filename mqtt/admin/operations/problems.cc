@@ -30,9 +30,14 @@ std::string listed_text(problem::Threshold threshold) {
 
 }  // namespace
 
+Words problem_kinds() {
+  static const auto kNames = names_of(problem::kinds());
+  return kNames;
+}
+
 Parameters ListProblems::parameters() {
   return {{"tenant", as_name(&tenant), "--tenant", "only those of this tenant"},
-          {"kind", as_word(&kind), "--kind", "only those of this kind"},
+          {"kind", one_of(&kind, problem_kinds()), "--kind", "only those of this kind"},
           limit_parameter(limit)};
 }
 
@@ -123,7 +128,8 @@ std::string ExplainProblem::view(const ProblemKinds& answer, const ClusterStatus
 }
 
 Parameters SomeProblems::parameters() {
-  return {{"kind", as_word(&kind), "kind", "its kind, as `problems` shows it", kRequired},
+  return {{"kind", one_of(&kind, problem_kinds()), "kind", "its kind, as `problems` shows it",
+           kRequired},
           {"subject", text_up_to(&subject, 256), "[subject]",
            "its subject; all of that kind if absent"},
           {"tenant", as_name(&tenant), "--tenant", "its tenant; all if absent"}};

@@ -72,7 +72,9 @@ struct ExplainProblem {
 
   std::string kind{};
 
-  Parameters parameters() { return {{"kind", as_word(&kind), "[kind]", "all kinds if absent"}}; }
+  Parameters parameters() {
+    return {{"kind", one_of(&kind, problem_kinds()), "[kind]", "all kinds if absent"}};
+  }
   Status check() const;
   static Status confine(const std::string&) { return {}; }
   ProblemKinds answer() const;

@@ -78,7 +78,8 @@ struct QueueInfo {
 };
 
 inline Parameter queue_parameter(std::string& name) {
-  return {"name", as_string(&name), "name", "name of a queue, as `queues` lists it", kRequired};
+  return {"name", as_string(&name), "name", "name of a queue, as `queues` lists it, such as jobs",
+          kRequired};
 }
 
 inline std::string queue_title(const QueueInfo& one) {
@@ -320,7 +321,8 @@ struct DeclareQueue {
   Parameters parameters() {
     return {
         tenant_parameter(tenant),
-        {"name", as_string(&name), "name", "workers subscribe to $share/NAME/FILTER", kRequired},
+        {"name", as_string(&name), "name",
+         "its name, such as jobs; workers subscribe to $share/NAME/FILTER", kRequired},
         {"filter", text_up_to(&filter, config::kMaxQueueFilterBytes), "[filter]",
          "topic filter; a new queue without one takes dead letters only"},
         {"ordered", &ordered, "--ordered", "deliver the messages of each topic in order"},
@@ -328,8 +330,8 @@ struct DeclareQueue {
          "size at which it is full, up to 8 GiB"},
         {"max_age_s", any_32_bits(&max_age_s), "--max-age-s",
          "older messages are dropped; 0: no limit"},
-        {"when_full", as_word(&when_full), "--when-full", "refuse, drop_newest or drop_oldest",
-         !kRequired, "refuse"},
+        {"when_full", one_of(&when_full, config::kWhenFull), "--when-full",
+         "refuse, drop_newest or drop_oldest", !kRequired, "refuse"},
         {"max_deliveries", any_32_bits(&max_deliveries), "--max-deliveries",
          "give up on a message after this many failed deliveries; 0: no limit"},
         {"dead_letters", as_string(&dead_letters), "--dead-letters",
@@ -340,12 +342,6 @@ struct DeclareQueue {
          "disconnect a worker that does not acknowledge for this long; 0: no limit"},
         {"prefetch", between(&prefetch, 0, config::kMaxPrefetch), "--prefetch",
          "most messages that one worker holds; 0: its window"}};
-  }
-  Status check() const {
-    if (std::ranges::count(config::kWhenFull, when_full) == 0) {
-      return Error{"when_full must be refuse, drop_newest or drop_oldest"};
-    }
-    return {};
   }
 };
 

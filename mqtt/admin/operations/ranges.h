@@ -18,8 +18,9 @@ inline constexpr Handler kNamedStore{.way = Handler::store, .needs = Handler::op
 /// Returns the parameters that identify the command's range, followed by `others`.
 template <class Command>
 Parameters range_parameters(Command& q, const Parameters& others) {
-  Parameters all = {{"store", as_word(&q.store), {}, "dist, inbox or retain", kRequired},
-                    {"range", &q.range, "range", "the range", kRequired}};
+  Parameters all = {
+      {"store", one_of(&q.store, kStoreNames), {}, "dist, inbox or retain", kRequired},
+      {"range", &q.range, "range", "the range", kRequired}};
   if constexpr (requires { q.conf_ver; }) {
     all.push_back({"conf_ver",
                    any_number(&q.conf_ver),
@@ -151,7 +152,7 @@ struct TuneBalancer {
     return {balancer_parameter(balancer),
             {"setting", as_word(&setting), "[setting]",
              "a setting such as max_ranges; omit it to change nothing"},
-            {"value", as_word(&value), "[value]", "a number"}};
+            {"value", holding(&value), "[value]", "a number"}};
   }
 };
 
@@ -168,7 +169,7 @@ struct RecoverRange {
   NodeId node;
 
   Parameters parameters() {
-    return {{"store", as_word(&store), {}, "dist, inbox or retain", kRequired},
+    return {{"store", one_of(&store, kStoreNames), {}, "dist, inbox or retain", kRequired},
             {"range", &range, {}, "the range", kRequired},
             {"node", &node, {}, "the node with the copy to keep; defaults to this node"}};
   }

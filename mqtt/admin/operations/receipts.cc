@@ -52,7 +52,13 @@ Receipts receipts_of(const inbox::ReceiptAnswer& answer, WallTime wall) {
 
 Parameters OneReceipt::of_client() {
   return {tenant_parameter(client.tenant),
-          {"client", as_string(&client.id), "client", "client id", kRequired, {}, true}};
+          {"client",
+           as_string(&client.id),
+           "client",
+           "client id, such as meter-7",
+           kRequired,
+           {},
+           true}};
 }
 
 Parameter AwaitedReceipt::wait_parameter() {
@@ -126,8 +132,8 @@ Parameters ShowReceipt::parameters() {
 
 Parameters CancelMessage::parameters() {
   Parameters all = of_client();
-  all.push_back(
-      {"id", text_up_to(&id, inbox::Receipt::kMaxIdBytes), "id", "id of the message", kRequired});
+  all.push_back({"id", text_up_to(&id, inbox::Receipt::kMaxIdBytes), "id",
+                 "id of the message, such as open-42", kRequired});
   return all;
 }
 
@@ -147,8 +153,8 @@ void ReceiptSum::count(const std::string& state, std::uint64_t more_clients) {
 
 Parameters ManyReceipts::parameters() {
   return {tenant_parameter(tenant),
-          {"id", text_up_to(&id, inbox::Receipt::kMaxIdBytes), "id", "your name for the message",
-           kRequired},
+          {"id", text_up_to(&id, inbox::Receipt::kMaxIdBytes), "id",
+           "your name for the message, such as firmware-12", kRequired},
           {"after", as_string(&after), "--after", "last client id of the previous page"}};
 }
 
@@ -163,7 +169,7 @@ Parameters ListReceipts::parameters() {
   all.insert(all.end(),
              {{"prefix", as_string(&prefix), "--prefix",
                "the clients whose ids begin with this, also those without a receipt"},
-              {"state", as_word(&state), "--state",
+              {"state", one_of(&state, kReceiptStates), "--state",
                "list these, instead of all that are not acknowledged"},
               {"topics",
                list_up_to(&topics, kTokenTopicsMax, kTokenTopicsBytes),
@@ -172,15 +178,6 @@ Parameters ListReceipts::parameters() {
               {"missed", &missed, {}, "with `state`: also list all that a repeat would try again"},
               limit_parameter(limit)});
   return all;
-}
-
-Status ListReceipts::check() const {
-  const auto is_it = [this](const auto& words) { return state == words.first; };
-  if (state.empty() || state == "not_sent" || std::ranges::any_of(kOutcomeWords, is_it))
-    return ManyReceipts::check();
-  return Error{
-      "the states are acknowledged, queued, unknown, not_sent, refused, expired, cancelled and "
-      "session_ended"};
 }
 
 void ListReceipts::merge(ReceiptSum& whole, ReceiptSum& part) const {

@@ -16,6 +16,11 @@ struct ReceiptAnswer;
 
 namespace skald::admin {
 
+/// A single receipt is never "not_sent": that stands for a client that has not taken the message.
+inline constexpr std::string_view kReceiptStates[] = {"acknowledged", "queued",       "unknown",
+                                                      "not_sent",     "refused",      "expired",
+                                                      "cancelled",    "session_ended"};
+
 struct ReceiptInfo {
   std::string id;                ///< the id of the message
   std::string topic;             ///< its topic
@@ -167,7 +172,6 @@ struct ListReceipts : ManyReceipts {
   bool missed = false;
 
   Parameters parameters();
-  Status check() const;
   void merge(ReceiptSum& whole, ReceiptSum& part) const;
   Status finish(ReceiptSum& whole) const;
   static std::string view(const ReceiptSum& answer, const ClusterStatus& status);

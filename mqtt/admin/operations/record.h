@@ -3,12 +3,16 @@
 // JSON, the OpenAPI document and the messages between nodes are all derived from this reflection.
 // So field names are a public interface: operators' scripts and other releases of Skald rely on
 // them.
+//
+// The comment of each field is its description in the OpenAPI document, so write it for callers of
+// the API. mqtt/api/field_comments.h tells how it names an example, or a closed set of values.
 #pragma once
 
 #include <cstdint>
 #include <initializer_list>
 #include <string>
 #include <string_view>
+#include <typeinfo>
 #include <vector>
 
 #include "config/base/ids.h"
@@ -42,7 +46,7 @@ class FieldRef {
   template <class Tag>
   FieldRef(Id<Tag>& id) : kind(Kind::id), at_(&id.value) {}
   template <Record T>
-  FieldRef(T& record) : kind(Kind::record), at_(&record) {
+  FieldRef(T& record) : kind(Kind::record), type(&typeid(T)), at_(&record) {
     items_ = [](void* at) { return static_cast<T*>(at)->fields(); };
   }
   template <class T>
@@ -79,7 +83,8 @@ class FieldRef {
   std::vector<FieldRef> items() const { return items_ ? items_(at_) : std::vector<FieldRef>(); }
 
   Kind kind;
-  std::string_view name;  ///< empty unless this is a field of a record
+  std::string_view name;                 ///< empty unless this is a field of a record
+  const std::type_info* type = nullptr;  ///< of a record
 
  private:
   void* at_;

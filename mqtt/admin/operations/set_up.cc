@@ -28,11 +28,6 @@ bool names_path(const config::Key& key) {
 
 }  // namespace
 
-Status ListKeys::check() const {
-  if (kind == "queue" || kind == "stream" || kind == "sink" || kind == "bridge") return {};
-  return Error{"kind must be queue, stream, sink or bridge"};
-}
-
 KeyList ListKeys::answer() const {
   KeyList found;
   for (const config::Key& key : config::keys()) {
@@ -50,7 +45,8 @@ KeyList ListKeys::answer() const {
 Parameters DiffSetUp::parameters() {
   return {{.name = "toml",
            .value = text_up_to(&toml, config::kMaxSetUpBytes),
-           .help = "the tables, as in a node's file",
+           .help = "the tables as in a node's file, such as \"queue = [{name = 'jobs', filter = "
+                   "'jobs/#'}]\"",
            .required = true,
            .is_secret = true},
           {"file", as_name(&file), "file",
@@ -59,15 +55,24 @@ Parameters DiffSetUp::parameters() {
 }
 
 Parameters EditDefinition::parameters() {
-  Parameters all{{"name", as_name(&id.name), "name", "its name", kRequired}};
+  Parameters all{{"name", as_name(&id.name), "name", "its name, such as cloud", kRequired}};
   if (action > set) return all;
   for (const config::Key* key : config::keys_of(id.kind)) {
     if (names_path(*key)) continue;
     const std::string name(key->name);
+    const std::string_view type = config::type_name(*key);
     Parameter& one = all.emplace_back(Parameter{
-        key->name.data(), config::type_name(*key) == "list"
+        key->name.data(), type == "list"
                               ? list_up_to(&lists[name], config::kMaxBridgeTopics, kDataBytes)
                               : as_data(&texts[name])});
+    BoundedField::Bounds& bounds = one.value.bounds;
+    bounds.words = key->choices;
+    if (type == "boolean") bounds.holds = BoundedField::Holds::flag;
+    if (type == "integer") {
+      bounds.holds = BoundedField::Holds::number;
+      bounds.least = static_cast<std::uint64_t>(key->min);
+      bounds.most = static_cast<std::uint64_t>(key->max);
+    }
     one.word = flag_of(*key);
     one.help = key->doc.data();
     one.is_secret = key->secret != config::Secret::no;

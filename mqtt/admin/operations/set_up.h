@@ -60,9 +60,10 @@ struct ListKeys {
   std::string kind;
 
   Parameters parameters() {
-    return {{"kind", as_word(&kind), {}, "queue, stream, sink or bridge", kRequired}};
+    static constexpr std::string_view kKinds[] = {"queue", "stream", "sink", "bridge"};
+    return {{"kind", one_of(&kind, kKinds), {}, "queue, stream, sink or bridge", kRequired}};
   }
-  Status check() const;
+  Status check() const { return kind.empty() ? Error{"kind is empty"} : Status(); }
   /// The keys are the same for all tenants.
   Status confine(const std::string&) { return {}; }
   KeyList answer() const;
@@ -71,7 +72,8 @@ struct ListKeys {
 struct KeyValue {
   std::string name;                ///< the key, such as "max_age_s"
   std::vector<std::string> value;  ///< the items of a list, or else one value of that `type`
-  SKALD_RECORD(name, value)
+  std::string type = "string";     ///< one of "integer", "boolean", "string", "list" or "choice"
+  SKALD_RECORD(name, value, type)
 };
 
 struct DefinitionInfo {
@@ -90,7 +92,7 @@ struct ListDefinitions {
   using Answer = DefinitionList;
   static constexpr OperationInfo kInfo{
       .name = "definitions",
-      .details = "The keys of all sinks and bridges, as in `export`. ",
+      .details = "The keys of all sinks and bridges, as in `export`.",
       .role = config::Role::read,
       .handler = {Handler::set_up}};
 };
@@ -153,14 +155,14 @@ struct EditDefinition : SetUpCommand {
 inline constexpr const char* kSinkEdits[][2] = {
     {"sink-add", "add a sink; without a URL it is a rule"},
     {"sink-set", "change some keys of a sink or rule"},
-    {"sink-pause", "stop sending; its queue goes on filling"},
-    {"sink-resume", "send again"},
+    {"sink-pause", "stop a sink; its queue goes on filling"},
+    {"sink-resume", "let a paused sink send again"},
     {"sink-remove", "delete a sink or rule; messages that it has not sent stay in its queue"}};
 inline constexpr const char* kBridgeEdits[][2] = {
     {"bridge-add", "add a bridge to another broker"},
     {"bridge-set", "change some keys of a bridge"},
-    {"bridge-pause", "disconnect it; both brokers keep its messages"},
-    {"bridge-resume", "connect it again"},
+    {"bridge-pause", "disconnect a bridge; both brokers keep its messages"},
+    {"bridge-resume", "connect a paused bridge again"},
     {"bridge-remove", "delete a bridge; messages that it has not sent stay in its session"}};
 
 template <EditDefinition::Action kAction>

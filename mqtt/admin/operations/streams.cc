@@ -172,7 +172,7 @@ Parameters AddStream::parameters() {
   all.insert(
       all.end(),
       {{"filter", text_up_to(&filter, config::kMaxQueueFilterBytes), "filter",
-        "the topics that it keeps", kRequired},
+        "the topics that it keeps, such as sensors/#", kRequired},
        {"max_bytes", any_number(&max_bytes), "--max-bytes", kMaxBytesHelp},
        {"max_age_s", any_32_bits(&max_age_s), "--max-age-s", kMaxAgeHelp},
        {"replay_rate", between(&replay_rate, 0, config::kMaxReplayRate), "--replay-rate",
@@ -202,9 +202,9 @@ config::StreamOptions AddStream::options() const {
 
 Parameters SetStream::parameters() {
   Parameters all = OneStream::parameters();
-  all.insert(all.end(), {{"max_bytes", as_word(&max_bytes), "--max-bytes", kMaxBytesHelp},
-                         {"max_age_s", as_word(&max_age_s), "--max-age-s", kMaxAgeHelp},
-                         {"replay_rate", as_word(&replay_rate), "--replay-rate", kRateHelp},
+  all.insert(all.end(), {{"max_bytes", holding(&max_bytes), "--max-bytes", kMaxBytesHelp},
+                         {"max_age_s", holding(&max_age_s), "--max-age-s", kMaxAgeHelp},
+                         {"replay_rate", holding(&replay_rate), "--replay-rate", kRateHelp},
                          {"filter", text_up_to(&filter, config::kMaxQueueFilterBytes), "--filter",
                           "the topics that it keeps from now on"}});
   return all;
@@ -269,7 +269,8 @@ std::string lines_of(const History& page, bool with_titles) {
 
 Parameters ShowHistory::parameters() {
   return {tenant_parameter(tenant),
-          {"filter", as_string(&filter), "filter", "a topic, or a topic filter", kRequired},
+          {"filter", as_string(&filter), "filter", "a topic, or a topic filter such as sensors/#",
+           kRequired},
           {"since", as_word(&since), "--since",
            "an age such as 90s, 15m, 24h or 7d, or 2026-01-31T12:00:00Z"},
           {"until", as_word(&until), "--until", "likewise; the messages before it"},
@@ -278,7 +279,8 @@ Parameters ShowHistory::parameters() {
            "read this stream, even if it has only a part of the filter"},
           {"after", as_cursor(&after), "--after", "`next` of the previous page"},
           limit_parameter(limit),
-          {"format", as_word(&format), "--format", "table, jsonl or csv", !kRequired, "table"}};
+          {"format", one_of(&format, kHistoryFormats), "--format", "table, jsonl or csv",
+           !kRequired, "table"}};
 }
 
 Status check_topics_filter(const std::string& filter) {
@@ -289,12 +291,7 @@ Status check_topics_filter(const std::string& filter) {
   return {};
 }
 
-Status ShowHistory::check() const {
-  if (const Status valid = check_topics_filter(filter); !valid) return valid;
-  if (format != "table" && format != "jsonl" && format != "csv")
-    return Error{"format must be table, jsonl or csv"};
-  return {};
-}
+Status ShowHistory::check() const { return check_topics_filter(filter); }
 
 std::string ShowHistory::view(const History& answer, const ClusterStatus&) {
   Rows rows = {{"TIME", "TOPIC", "QOS", "SIZE", "PAYLOAD"}};

@@ -96,7 +96,7 @@ struct OneStream {
 
   Parameters parameters() {
     return {tenant_parameter(tenant),
-            {"name", as_name(&name), "name", "name of the stream", kRequired}};
+            {"name", as_name(&name), "name", "name of the stream, such as readings", kRequired}};
   }
 };
 
@@ -165,6 +165,11 @@ struct PastMessage {
 /// Requires: `message` comes from a stream.
 PastMessage past_message(const mqtt::Publication& message, std::uint32_t partition,
                          stream::Offset offset);
+
+inline constexpr std::string_view kHistoryFormats[] = {"table", "jsonl", "csv"};
+/// Their media types in the HTTP API.
+inline constexpr const char* kHistoryTypes[] = {"application/json", "application/jsonl",
+                                                "text/csv; charset=utf-8"};
 
 struct History {
   std::string stream;                 ///< the stream that was read

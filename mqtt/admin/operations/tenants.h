@@ -77,6 +77,11 @@ struct DeleteTenant : Deletion {
       .handler = {Handler::records}};
 };
 
+inline Words limit_names() {
+  static const auto kNames = names_of(config::tenant_rows());
+  return kNames;
+}
+
 /// One limit of a tenant. An on/off setting has the values 0 and 1.
 struct LimitInfo {
   std::string tenant;            ///< the tenant that has this limit
@@ -137,10 +142,13 @@ struct SetLimit {
   std::string value;
 
   Parameters parameters() {
-    return {
-        tenant_parameter(tenant, "tenant"),
-        {"name", as_word(&name), "name", "name of the limit, such as TotalConnections", kRequired},
-        {"value", as_word(&value), {}, "a number, or \"true\" or \"false\""}};
+    return {tenant_parameter(tenant, "tenant"),
+            {"name", one_of(&name, limit_names()), "name",
+             "name of the limit, such as TotalConnections", kRequired},
+            {"value",
+             holding(&value, BoundedField::Holds::setting),
+             {},
+             "a number, true or false, or a word, as the limit takes it"}};
   }
   /// Converts a value with a unit into a number.
   Status check() {

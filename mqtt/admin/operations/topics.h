@@ -19,7 +19,8 @@
 namespace skald::admin {
 
 inline Parameter topic_parameter(std::string& topic) {
-  return {"topic", as_string(&topic), "topic", "topic name, without wildcards", kRequired};
+  return {"topic", as_string(&topic), "topic", "topic name without wildcards, such as sensors/7",
+          kRequired};
 }
 
 inline Status check_filter(const std::string& filter) {
@@ -33,8 +34,7 @@ struct Publish {
       .help = "publish a message",
       .details =
           "Returns when the publish is acknowledged. With `retain` and an empty payload, it "
-          "removes the topic's retained message. Send a binary payload as the body, as "
-          "application/octet-stream.",
+          "removes the topic's retained message.",
       .role = config::Role::publish,
       .confinement = Confinement::by_tenant,
       .handler = {Handler::first_loop}};
@@ -287,7 +287,7 @@ struct FollowTopic {
 
   Parameters parameters() {
     return {tenant_parameter(tenant),
-            {"filter", as_string(&filter), {}, "topic filter", kRequired}};
+            {"filter", as_string(&filter), {}, "topic filter, such as sensors/#", kRequired}};
   }
   Status check() const {
     if (filter.empty()) return Error{"invalid topic filter"};

@@ -91,17 +91,16 @@ std::string busiest_table(const char* title, const std::vector<TrafficInfo>& all
 }  // namespace
 
 Parameters TrafficQuestion::parameters(std::string_view usual_span) {
+  static constexpr std::string_view kOrders[] = {"messages", "bytes", "name"};
   return {{"last", as_word(&last), "--last",
            "the time to look back, such as 20s or 10m; at most 1h", !kRequired, usual_span},
-          {"by", as_word(&by), "--by", "the order: messages, bytes or name"},
+          {"by", one_of(&by, kOrders), "--by", "the order: messages, bytes or name"},
           limit_parameter(limit)};
 }
 
 Status TrafficQuestion::check() const {
   const std::uint32_t seconds = seconds_in(last).value_or(0);
   if (seconds == 0 || seconds > kHourS) return Error{"last must be from 1s to 1h, such as 10m"};
-  if (!by.empty() && by != "messages" && by != "bytes" && !is_by_name())
-    return Error{"by must be messages, bytes or name"};
   return {};
 }
 
@@ -172,19 +171,17 @@ std::string ListTopics::view(const RecentTopics& answer, const ClusterStatus& st
 }
 
 Parameters ListLatest::parameters() {
+  static constexpr std::string_view kOrders[] = {"time", "name"};
   return {tenant_parameter(tenant),
           {"filter", as_string(&filter), "[filter]", "topic filter", !kRequired, "#"},
           {"contains", as_string(&contains), "--contains", "a part of the topic"},
           {"client", as_string(&client), "--client", "only the messages of this client id"},
-          {"by", as_word(&by), "--by", "the order: time (the newest first) or name", !kRequired,
-           "time"},
+          {"by", one_of(&by, kOrders), "--by", "the order: time (the newest first) or name",
+           !kRequired, "time"},
           limit_parameter(limit)};
 }
 
-Status ListLatest::check() const {
-  if (by != "time" && by != "name") return Error{"by must be time or name"};
-  return check_topics_filter(filter);
-}
+Status ListLatest::check() const { return check_topics_filter(filter); }
 
 void ListLatest::merge(Latest& whole, Latest& part) const {
   join(whole.messages, part.messages, [](const LatestMessage& one) { return ~one.received_ms; });

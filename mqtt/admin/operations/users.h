@@ -122,7 +122,8 @@ struct UserFields {
   bool access_token = false;
 
   Parameters parameters() {
-    return {{"name", as_string(&name), "name", "login name: USER or TENANT/USER", kRequired},
+    return {{"name", as_string(&name), "name",
+             "login name, such as bob, or with its tenant shop/bob", kRequired},
             secret_parameter(
                 {"password", as_string(&password), {}, "a password, which the node hashes"}),
             secret_parameter({"hash", as_string(&hash), {}, "a password hash from `skald passwd`"}),
@@ -222,7 +223,8 @@ struct ImportUsers : KeepOld {
         {secret_parameter({"lines",
                            text_up_to(&lines, 128 << 10),
                            {},
-                           "one user a line: NAME:HASH, or a JSON object with "
+                           "one user a line: NAME:HASH, a name such as bob with `generate`, or a "
+                           "JSON object with "
                            "name, hash, certificate, access_token, roles, client_id and disabled",
                            kRequired}),
          {"roles", as_name(&roles), "--roles", "roles for users whose lines name none"},
@@ -304,9 +306,10 @@ struct SetRole {
 
   Parameters parameters() {
     return {
-        {"name", as_string(&name), "name", "its name", kRequired},
+        {"name", as_string(&name), "name", "its name, such as device", kRequired},
         {"rules", as_string(&rules), "rules",
-         "each is \"allow|deny publish|subscribe|all FILTER\"; %u and %c "
+         "each is \"allow|deny publish|subscribe|all FILTER\", such as \"allow all home/%u/#\"; "
+         "%u and %c "
          "stand for user and client id. Or \"limit stored-bytes-per-second|delayed-messages N\"",
          kRequired}};
   }
@@ -373,10 +376,10 @@ struct AddToken : TokenFields {
 
   Parameters parameters() {
     return {
-        {"name", as_string(&name), "name", "the token's user or purpose, shown in the log",
-         kRequired},
-        {"role", as_word(&role), "--role", "read (if absent), watch, operate, publish or send",
-         !kRequired, "read"},
+        {"name", as_string(&name), "name",
+         "the token's user or purpose for the log, such as grafana", kRequired},
+        {"role", one_of(&role, config::kRoleNames), "--role",
+         "read (if absent), watch, operate, publish or send", !kRequired, "read"},
         {"tenant", as_name(&tenant), "--tenant", "confine the token to this tenant"},
         {"topics", as_string(&topics), "--topics",
          "for the roles publish and send: comma-separated topic filters"},
@@ -392,9 +395,11 @@ struct ChangeToken : TokenFields {
                                        .handler = {Handler::records}};
 
   Parameters parameters() {
-    return {{"name", as_string(&name), "name", "its name", kRequired},
-            {"role", as_word(&role), "role", "read, watch, operate, publish, send or disabled",
-             kRequired}};
+    static constexpr std::string_view kRoles[] = {"read",    "watch", "operate",
+                                                  "publish", "send",  "disabled"};
+    return {{"name", as_string(&name), "name", "its name, such as grafana", kRequired},
+            {"role", one_of(&role, kRoles), "role",
+             "read, watch, operate, publish, send or disabled", kRequired}};
   }
 };
 
@@ -452,9 +457,10 @@ struct Unban {
   std::string tenant;
 
   Parameters parameters() {
-    return {{"kind", as_word(&kind), "kind", "client, user or address", kRequired},
-            {"name", as_string(&name), "name", "a client id, a user, an address or a network",
-             kRequired},
+    static constexpr std::string_view kKinds[] = {"client", "user", "address"};
+    return {{"kind", one_of(&kind, kKinds), "kind", "client, user or address", kRequired},
+            {"name", as_string(&name), "name",
+             "a client id, a user, an address or a network, such as 192.0.2.0/24", kRequired},
             {"tenant", as_name(&tenant), "--tenant",
              "tenant of the client or user; \"default\" if absent"}};
   }
