@@ -31,7 +31,6 @@ namespace skald::api {
 namespace {
 
 constexpr const char* kJson = "application/json";
-constexpr std::string_view kBytes = "application/octet-stream";
 constexpr std::string_view kBearer = "bearer ";
 /// Maximum size of an answer in bytes; larger ones are refused. This bounds memory use, because
 /// each HTTP connection may buffer a whole answer for a slow reader.
@@ -158,7 +157,7 @@ Response response_of(admin::Answer answer) {
   if (const auto* page = answer.get_if<admin::History>();
       page != nullptr && page->format != "table") {
     Response response = json_response(200, admin::lines_of(*page, true));
-    response.type = page->format == "csv" ? "text/csv; charset=utf-8" : "application/jsonl";
+    response.type = admin::kHistoryTypes[page->format == "csv" ? 2 : 1];
     if (page->more) response.headers = "Skald-Next: " + page->next + "\r\n";
     return response;
   }
@@ -377,7 +376,7 @@ Response outdated_response() {
 Result<Arguments> arguments_of(const Request& request) {
   Arguments arguments;
   if (const Status query = add_query(request.query, arguments); !query) return query.error();
-  if (request.content_type.starts_with(kBytes)) {
+  if (request.content_type.starts_with(kBytesType)) {
     arguments.insert_or_assign("payload", request.body);
   } else if (request.content_type == kCtlType) {
     if (const Status body = add_query(request.body, arguments); !body) return body.error();

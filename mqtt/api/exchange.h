@@ -9,6 +9,9 @@
 
 namespace skald::api {
 
+/// A body of this type is the parameter `payload`.
+inline constexpr char kBytesType[] = "application/octet-stream";
+
 struct Request {
   std::string method;
   std::string path;   ///< the URL path without the query, not decoded

@@ -2,18 +2,67 @@
 
 #include <jansson.h>
 
+#include <boost/core/demangle.hpp>
 #include <cctype>
 #include <cstdlib>
 #include <memory>
+#include <utility>
 
+#include "config/base/assert.h"
 #include "config/base/release.h"
 #include "mqtt/admin/operations/descriptor.h"
+#include "mqtt/admin/operations/json.h"
+#include "mqtt/admin/operations/streams.h"
+#include "mqtt/api/exchange.h"
+#include "mqtt/api/field_comments.h"
 
 namespace skald::api {
 
 namespace {
 
+using admin::FieldRef;
+using Holds = admin::BoundedField::Holds;
+
+/// The parts of the document that follow from no operation.
+constexpr const char* kFrame = R"({
+"openapi": "3.0.3",
+"info": {"title": "Skald", "version": "", "description":
+  "The REST API of the MQTT broker Skald. Any node answers for its whole cluster."},
+"security": [{"token": []}], "tags": [], "paths": {},
+"components": {
+  "securitySchemes": {"token": {"type": "http", "scheme": "bearer", "description":
+    "From `skald token`, or from the operation `token-add`."}},
+  "responses": {
+    "Error": {"description": "The request is refused.",
+      "content": {"application/json": {"schema": {"$ref": "#/components/schemas/Error"}}}},
+    "Excess": {"description": "The request is too large, or too many large ones are under way.",
+      "content": {"text/plain": {"schema": {"type": "string"}}}}},
+  "schemas": {"Error": {"type": "object", "required": ["error"], "properties": {"error": {
+    "type": "object", "description": "The refusal", "required": ["code", "message"], "properties": {
+      "code": {"type": "string", "description": "Its kind, for programs",
+        "enum": ["bad_request", "unauthorized", "forbidden", "no_tokens", "not_found",
+                 "method_not_allowed", "refused", "too_large", "busy", "no_majority"]},
+      "message": {"type": "string", "description": "Its reason, for people"}}}}}}}})";
+
 json_t* text(std::string_view value) { return json_stringn(value.data(), value.size()); }
+
+json_t* sentence(std::string_view words) {
+  std::string all(words);
+  if (!all.empty()) all[0] = static_cast<char>(std::toupper(all[0]));
+  return text(all);
+}
+
+json_t* typed(const char* type) { return json_pack("{s:s}", "type", type); }
+json_t* any_scalar() {
+  return json_pack("{s:[o,o,o]}", "oneOf", typed("integer"), typed("boolean"), typed("string"));
+}
+json_t* content(const char* type, json_t* schema) {
+  return json_pack("{s:{s:o}}", type, "schema", schema);
+}
+json_t* reference_to(const char* kind, std::string_view name) {
+  const std::string path = "#/components/" + std::string(kind) + "/" + std::string(name);
+  return json_pack("{s:o}", "$ref", text(path));
+}
 
 json_t* object_schema(json_t* properties, json_t* required) {
   json_t* const schema =
@@ -23,177 +72,223 @@ json_t* object_schema(json_t* properties, json_t* required) {
   return schema;
 }
 
-/// The schema of `value` as admin::json_of() prints it.
-/// Adds an item to each list, to learn its type.
-json_t* schema_of(const admin::FieldRef& value) {
-  using Kind = admin::FieldRef::Kind;
-  switch (value.kind) {
-    case Kind::text:
-      return json_pack("{s:s}", "type", "string");
-    case Kind::flag:
-      return json_pack("{s:s}", "type", "boolean");
-    case Kind::number:
-      return json_pack("{s:s,s:s,s:i}", "type", "integer", "format", "int64", "minimum", 0);
-    case Kind::real:
-      return json_pack("{s:s,s:s}", "type", "number", "format", "double");
-    case Kind::id:
-      return json_pack("{s:s,s:b,s:s}", "type", "string", "nullable", 1, "pattern",
-                       "^[0-9a-f]{16}$");
-    case Kind::list:
-      return json_pack("{s:s,s:o}", "type", "array", "items", schema_of(value.append()));
-    case Kind::record:
-      break;
-  }
-  json_t* const properties = json_object();
-  json_t* const required = json_array();
-  for (const admin::FieldRef& field : value.items()) {
-    json_object_set_new(properties, std::string(field.name).c_str(), schema_of(field));
-    json_array_append_new(required, text(field.name));
-  }
-  return object_schema(properties, required);
+/// The word, or the quoted words, after "such as"; empty if there are none.
+std::string_view example_in(std::string_view help) {
+  constexpr std::string_view kMark = "such as ";
+  if (help.find(kMark) == help.npos) return {};
+  help.remove_prefix(help.find(kMark) + kMark.size());
+  if (help.starts_with('"') || help.starts_with('`'))
+    return help.substr(1, help.find(help[0], 1) - 1);
+  return help.substr(0, help.find_first_of(" ,;"));
 }
 
-/// In a request, the members of a list's records have defaults, so none is required.
-void make_optional(json_t* schema) {
-  json_t* const record = json_object_get(schema, "items");
-  if (record == nullptr) return;
-  json_object_del(record, "required");
-  const char* name = nullptr;
-  json_t* member = nullptr;
-  json_object_foreach(json_object_get(record, "properties"), name, member) make_optional(member);
-}
-
-/// The schema of a parameter, including its default and its bounds. Those of texts are in bytes.
-json_t* parameter_schema(const admin::Parameter& parameter) {
-  json_t* const schema = schema_of(parameter.field());
-  make_optional(schema);
-  json_object_del(schema, "nullable");
-  if (auto* const* number = std::get_if<std::uint64_t*>(&parameter.value);
-      number && **number != 0) {
-    json_object_set_new(schema, "default", json_integer(static_cast<int>(**number)));
+/// Gives a schema its description, and a text its closed set of values or else its example.
+json_t* described(json_t* schema, std::string_view help, admin::Words words) {
+  if (json_object_get(schema, "$ref") != nullptr)  // OpenAPI 3.0 ignores all beside a reference
+    schema = json_pack("{s:[o]}", "allOf", schema);
+  if (!help.empty()) json_object_set_new(schema, "description", sentence(help));
+  const char* const type = json_string_value(json_object_get(schema, "type"));
+  if (!words.empty()) {
+    json_t* const all = json_array();
+    for (const std::string_view word : words) json_array_append_new(all, text(word));
+    json_object_set_new(schema, "enum", all);
+  } else if (type != nullptr && type == std::string_view("string") && !example_in(help).empty()) {
+    json_object_set_new(schema, "example", text(example_in(help)));
   }
-  const auto bound = [schema](const char* name, std::uint64_t value) {
-    if (value != 0 && value <= INT64_MAX)
-      json_object_set_new(schema, name, json_integer(static_cast<json_int_t>(value)));
-  };
-  const bool is_list = parameter.field().kind == admin::FieldRef::Kind::list;
-  bound("minimum", parameter.value.bounds.least);
-  bound(is_list ? "maxItems" : "maximum", parameter.value.bounds.most);
-  bound(is_list ? "x-maxBytes" : "maxLength", parameter.value.bounds.bytes);
   return schema;
 }
 
-json_t* query_parameters(const admin::Parameters& parameters) {
-  json_t* const all = json_array();
-  for (const admin::Parameter& one : parameters) {
-    json_array_append_new(
-        all, json_pack("{s:s,s:s,s:s,s:b,s:o}", "name", one.name, "in", "query", "description",
-                       one.help, "required", int{one.required}, "schema", parameter_schema(one)));
+class Document {
+ public:
+  /// The caller owns the result.
+  json_t* make() && {
+    SKALD_ASSERT(root_ != nullptr);
+    json_object_set_new(json_object_get(root_, "info"), "version", text(kRelease.version));
+    std::string_view task;
+    for (const admin::Descriptor& one : admin::descriptors()) {
+      if (!one.role) continue;
+      if (std::exchange(task, one.task) != one.task)
+        json_array_append_new(json_object_get(root_, "tags"), json_pack("{s:s}", "name", one.task));
+      json_object_set_new(
+          json_object_get(root_, "paths"), (std::string("/api/") + one.name).c_str(),
+          json_pack("{s:o}", one.method() == "POST" ? "post" : "get", describe(one)));
+    }
+    return root_;
   }
-  return all;
-}
 
-json_t* body_schema(const admin::Parameters& parameters) {
-  json_t* const properties = json_object();
-  json_t* const required = json_array();
-  for (const admin::Parameter& one : parameters) {
-    json_t* const schema = parameter_schema(one);
-    json_object_set_new(schema, "description", text(one.help));
-    json_object_set_new(properties, one.name, schema);
-    if (one.required) json_array_append_new(required, text(one.name));
+ private:
+  /// The schema of `value` as admin::json_of() prints it. Adds an item to each list, to learn its
+  /// type. A record becomes a component with the name of its struct.
+  json_t* schema_of(const FieldRef& value) {
+    switch (value.kind) {
+      case FieldRef::Kind::text:
+        return typed("string");
+      case FieldRef::Kind::flag:
+        return typed("boolean");
+      case FieldRef::Kind::number:
+        return json_pack("{s:s,s:s,s:i}", "type", "integer", "format", "int64", "minimum", 0);
+      case FieldRef::Kind::real:
+        return json_pack("{s:s,s:s}", "type", "number", "format", "double");
+      case FieldRef::Kind::id:
+        return json_pack("{s:s,s:b,s:s,s:s}", "type", "string", "nullable", 1, "pattern",
+                         "^[0-9a-f]{16}$", "example", "1dfcd6f59ac64c95");
+      case FieldRef::Kind::list:
+        return json_pack("{s:s,s:o}", "type", "array", "items", schema_of(value.append()));
+      case FieldRef::Kind::record:
+        break;
+    }
+    std::string name = boost::core::demangle(value.type->name());
+    name.erase(0, name.rfind(':') + 1);
+    if (json_object_get(schemas_, name.c_str()) == nullptr) {
+      admin::Message message;  // only requests have one
+      json_object_set_new(schemas_, name.c_str(),
+                          *value.type == typeid(message) ? body_schema(message.parameters())
+                                                         : record_schema(name, value));
+    }
+    return reference_to("schemas", name);
   }
-  return object_schema(properties, required);
-}
 
-json_t* json_content(json_t* schema) {
-  return json_pack("{s:{s:o}}", "application/json", "schema", schema);
-}
-
-json_t* reference_to(const char* kind, std::string_view name) {
-  const std::string path = "#/components/" + std::string(kind) + "/" + std::string(name);
-  return json_pack("{s:o}", "$ref", text(path));
-}
-
-/// Returns the name of the answer's schema. All commands that answer Done share the schema "done".
-/// Every other schema is named after its operation.
-std::string schema_name(const admin::Descriptor& operation) {
-  return operation.answer.is<admin::Done>() && operation.is_command() ? "done"
-                                                                      : std::string(operation.name);
-}
-
-json_t* answer_schema(const admin::Descriptor& operation) {
-  json_t* const usual = reference_to("schemas", schema_name(operation));
-  if (operation.planned_by != admin::PlannedBy::planning &&
-      operation.planned_by != admin::PlannedBy::records)
-    return usual;
-  return json_pack("{s:[o,o]}", "oneOf", usual, reference_to("schemas", "plan"));
-}
-
-json_t* describe(const admin::Descriptor& operation) {
-  json_t* const responses = json_object();
-  const bool is_stream = operation.handler.way == admin::Handler::stream;
-  json_t* const content =
-      is_stream ? json_pack("{s:{s:{s:s}}}", "text/event-stream", "schema", "type", "string")
-                : json_content(answer_schema(operation));
-  json_object_set_new(responses, "200",
-                      json_pack("{s:s,s:o}", "description", "the answer", "content", content));
-  for (const char* status : {"400", "401", "403", "409", "503"}) {
-    json_object_set_new(responses, status, reference_to("responses", "error"));
+  json_t* record_schema(std::string_view name, const FieldRef& record) {
+    json_t* const properties = json_object();
+    json_t* const required = json_array();
+    for (const FieldRef& field : record.items()) {
+      json_t* schema = schema_of(field);
+      if (admin::is_key_value(record, field)) json_object_set_new(schema, "items", any_scalar());
+      for (const FieldComment& one : comments_) {
+        if (one.record == name && one.field == field.name)
+          schema = described(schema, one.text, one.words);
+      }
+      json_object_set_new(properties, std::string(field.name).c_str(), schema);
+      json_array_append_new(required, text(field.name));
+    }
+    return object_schema(properties, required);
   }
-  const std::string needs = "The token needs at least the role " +
-                            std::string(config::name_of(*operation.role)) +
-                            (operation.confine ? ". A tenant's token reaches only its tenant."
-                                               : ". A tenant's token is refused.");
-  std::string summary(operation.help);
-  if (!operation.details.empty())
-    summary.append(summary.empty() ? "" : ". ").append(operation.details);
-  summary[0] = static_cast<char>(std::toupper(summary[0]));
-  json_t* const about =
-      json_pack("{s:o,s:o,s:o,s:[s],s:o}", "operationId", text(operation.name), "summary",
-                text(summary), "description", text(needs), "tags",
-                operation.is_command() ? "commands" : "questions", "responses", responses);
-  admin::Question defaults = operation.question;
-  const admin::Parameters parameters = operation.parameters(defaults);
-  if (operation.method() == "GET") {
-    json_object_set_new(about, "parameters", query_parameters(parameters));
-  } else {
-    json_object_set_new(
-        about, "requestBody",
-        json_pack("{s:b,s:o}", "required", 1, "content", json_content(body_schema(parameters))));
-  }
-  return about;
-}
 
-json_t* make_document() {
-  json_t* const paths = json_object();
-  json_t* const schemas = json_object();
-  for (const admin::Descriptor& operation : admin::descriptors()) {
-    if (!operation.role) continue;
-    const std::string path = "/api/" + std::string(operation.name);
-    const char* const method = operation.method() == "POST" ? "post" : "get";
-    json_object_set_new(paths, path.c_str(), json_pack("{s:o}", method, describe(operation)));
-    json_object_set_new(schemas, schema_name(operation).c_str(),
-                        schema_of(admin::Answer(operation.answer).record()));
+  /// The schema of a parameter, including its default and its bounds. Those of texts are in bytes.
+  json_t* parameter_schema(const admin::Parameter& parameter) {
+    const admin::BoundedField::Bounds& bounds = parameter.value.bounds;
+    if (bounds.holds == Holds::setting) return described(any_scalar(), parameter.help, {});
+    std::uint64_t number = 0;
+    bool flag = false;
+    const FieldRef field = bounds.holds == Holds::number ? FieldRef(number)
+                           : bounds.holds == Holds::flag ? FieldRef(flag)
+                                                         : parameter.field();
+    json_t* const schema = schema_of(field);
+    json_object_del(schema, "nullable");
+    const auto set = [schema](const char* name, std::uint64_t value) {
+      if (value != 0 && value <= INT64_MAX)
+        json_object_set_new(schema, name, json_integer(static_cast<json_int_t>(value)));
+    };
+    if (field.kind == FieldRef::Kind::number) {
+      set("default", field.number());
+      set("minimum", bounds.least);
+      set("maximum", bounds.most);
+    } else if (field.kind == FieldRef::Kind::list) {
+      set("maxItems", bounds.most);
+      set("x-maxBytes", bounds.bytes);
+    } else if (field.kind == FieldRef::Kind::text) {
+      set("maxLength", bounds.bytes);
+      // Generated clients send the defaults, but that of `tenant` depends on the token.
+      const std::string_view usual = field.text().empty() ? parameter.if_empty : field.text();
+      if (!usual.empty() && field.name != "tenant")
+        json_object_set_new(schema, "default", text(usual));
+    } else if (field.kind == FieldRef::Kind::flag && field.flag()) {
+      json_object_set_new(schema, "default", json_true());
+    }
+    return described(schema, parameter.help, bounds.words);
   }
-  json_object_set_new(schemas, "plan", schema_of(admin::Answer(admin::Differences{}).record()));
-  json_object_set_new(
-      schemas, "error",
-      json_pack("{s:s,s:{s:{s:s,s:{s:{s:s},s:{s:s}},s:[s,s]}},s:[s]}", "type", "object",
-                "properties", "error", "type", "object", "properties", "code", "type", "string",
-                "message", "type", "string", "required", "code", "message", "required", "error"));
-  json_t* const error = json_pack("{s:s,s:o}", "description", "a description of the error",
-                                  "content", json_content(reference_to("schemas", "error")));
-  json_t* const components =
-      json_pack("{s:o,s:{s:o},s:{s:{s:s,s:s}}}", "schemas", schemas, "responses", "error", error,
-                "securitySchemes", "token", "type", "http", "scheme", "bearer");
-  return json_pack(
-      "{s:s,s:{s:s,s:s,s:s},s:[{s:[]}],s:o,s:o}", "openapi", "3.0.3", "info", "title", "Skald",
-      "version", kRelease.version, "description",
-      "Queries and commands for a node and its cluster. `skald token` creates a token. Its role is "
-      "read, watch (adds payloads and live messages), operate (adds commands) or publish (only "
-      "publishes).",
-      "security", "token", "paths", paths, "components", components);
-}
+
+  /// Beside a binary body, the query has all parameters but the payload. They are optional there,
+  /// because a JSON body has them, too.
+  json_t* query_parameters(const admin::Parameters& parameters, bool is_beside_body) {
+    json_t* const all = json_array();
+    for (const admin::Parameter& one : parameters) {
+      if (is_beside_body && one.name == std::string_view("payload")) continue;
+      json_t* const schema = parameter_schema(one);
+      if (is_beside_body) json_object_del(schema, "default");
+      const bool is_json = one.field().kind == FieldRef::Kind::list;
+      json_array_append_new(
+          all, json_pack("{s:s,s:s,s:o,s:b,s:o}", "name", one.name, "in", "query", "description",
+                         sentence(one.help), "required", int{one.required && !is_beside_body},
+                         is_json ? "content" : "schema",
+                         is_json ? content("application/json", schema) : schema));
+    }
+    return all;
+  }
+
+  json_t* body_schema(const admin::Parameters& parameters) {
+    json_t* const properties = json_object();
+    json_t* const required = json_array();
+    for (const admin::Parameter& one : parameters) {
+      json_object_set_new(properties, one.name, parameter_schema(one));
+      if (one.required) json_array_append_new(required, text(one.name));
+    }
+    json_t* const schema = object_schema(properties, required);
+    json_object_set_new(schema, "additionalProperties", json_false());
+    return schema;
+  }
+
+  json_t* success(const admin::Descriptor& operation) {
+    const bool is_stream = operation.handler.way == admin::Handler::stream;
+    json_t* schema =
+        is_stream ? typed("string") : schema_of(admin::Answer(operation.answer).record());
+    const bool has_plan = operation.planned_by == admin::PlannedBy::planning ||
+                          operation.planned_by == admin::PlannedBy::records;
+    if (admin::Differences plan; has_plan)
+      schema = json_pack("{s:[o,o]}", "oneOf", schema, schema_of(plan));
+    json_t* const types = content(is_stream ? "text/event-stream" : "application/json", schema);
+    json_t* const response = json_pack(
+        "{s:s,s:o}", "description",
+        has_plan ? "The result; or with `dry_run`, the plan." : "The answer.", "content", types);
+    if (!operation.answer.is<admin::History>()) return response;
+    for (const char* type : std::span(admin::kHistoryTypes).subspan(1))
+      json_object_update_new(types, content(type, typed("string")));
+    json_object_set_new(response, "headers",
+                        json_pack("{s:{s:s,s:o}}", "Skald-Next", "description",
+                                  "With jsonl or csv, if there are more: pass it as `after`.",
+                                  "schema", typed("string")));
+    return response;
+  }
+
+  json_t* describe(const admin::Descriptor& operation) {
+    json_t* const responses = json_pack("{s:o}", "200", success(operation));
+    for (const char* status : {"400", "401", "403", "409", "503"})
+      json_object_set_new(responses, status, reference_to("responses", "Error"));
+    for (const char* status : {"413", "429", "431"})
+      json_object_set_new(responses, status, reference_to("responses", "Excess"));
+    const std::string_view details = operation.details;
+    const std::string description =
+        std::string(details) + (details.empty() ? "" : "\n\n") +
+        "The token needs at least the role " + std::string(config::name_of(*operation.role)) +
+        (operation.confine ? ". A tenant's token reaches only its tenant."
+                           : ". A tenant's token is refused.");
+    json_t* const about = json_pack(
+        "{s:s,s:o,s:o,s:[s],s:o}", "operationId", operation.name, "summary",
+        sentence(operation.help.empty() ? details.substr(0, details.find('.')) : operation.help),
+        "description", text(description), "tags", operation.task, "responses", responses);
+    admin::Question defaults = operation.question;
+    const admin::Parameters parameters = operation.parameters(defaults);
+    if (operation.method() == "GET") {
+      json_object_set_new(about, "parameters", query_parameters(parameters, false));
+      return about;
+    }
+    json_t* const types = content("application/json", body_schema(parameters));
+    json_object_set_new(about, "requestBody",
+                        json_pack("{s:b,s:o}", "required", 1, "content", types));
+    if (std::ranges::count(parameters, std::string_view("payload"), &admin::Parameter::name) > 0) {
+      json_object_update_new(
+          types,
+          content(kBytesType, json_pack("{s:s,s:s,s:s}", "type", "string", "format", "binary",
+                                        "description", "The payload; the query has the rest")));
+      json_object_set_new(about, "parameters", query_parameters(parameters, true));
+    }
+    return about;
+  }
+
+  const std::vector<FieldComment> comments_ = field_comments();
+  json_t* const root_ = json_loads(kFrame, 0, nullptr);
+  json_t* const schemas_ = json_object_get(json_object_get(root_, "components"), "schemas");
+};
 
 std::string print(json_t* owned) {
   const std::unique_ptr<char, decltype(&std::free)> out(json_dumps(owned, JSON_INDENT(2)),
@@ -205,7 +300,7 @@ std::string print(json_t* owned) {
 }  // namespace
 
 const std::string& openapi_document() {
-  static const std::string kDocument = print(make_document());
+  static const std::string kDocument = print(Document().make());
   return kDocument;
 }
 
