@@ -96,11 +96,9 @@ admin::Answer ProcessParts::part(const admin::ListBackups&) {
 }
 
 admin::Answer ProcessParts::part(const admin::SetLogLevel& command) {
-  constexpr std::array kLevels = {"error", "warning", "notice", "info", "debug"};
-  const auto* const level = std::ranges::find(kLevels, command.level);
-  if (level == kLevels.end()) {
-    return admin::Refused{"levels are error, warning, notice, info, debug"};
-  }
+  constexpr admin::Words kLevels = admin::SetLogLevel::kLevels;
+  const auto level = std::ranges::find(kLevels, command.level);
+  if (level == kLevels.end()) return admin::Refused{"level is empty"};
   set_log_level(static_cast<config::LogLevel>(level - kLevels.begin()));
   const char* const until = " and above, until the next reload of its configuration";
   return admin::Done{"this node logs " + command.level + until};

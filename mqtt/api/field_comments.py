@@ -6,7 +6,8 @@ import sys
 
 FOLDER = "mqtt/admin/operations"
 RECORD = re.compile(r"^struct (\w+) \{\n((?:(?: .*)?\n)*?)  SKALD_RECORD", re.M)
-FIELD = re.compile(r"((?:^  /// .*\n)*)^  [\w:<>]+\s+(\w+)(?: =[^;]+|\{\})?;((?:\s*///< .*)*)", re.M)
+FIELD = re.compile(r"((?:^  /// .*\n)*)^  [\w:<>]+\s+(\w+)(?: =[^;]+|\{\})?;((?:\s*///< .*)*)",
+                   re.M)
 LISTED = re.compile(r'[Oo]ne of ((?:"[^"]*"(?: \(.*?\))?(?:,? or |, )?)+)')
 NAMED = re.compile(r"\. One of ([\w:()]+)\.?$")
 
@@ -32,7 +33,8 @@ def main(output, depfile):
         rows += own
     pathlib.Path(output).write_text(
         f"{includes}std::vector<skald::api::FieldComment> skald::api::field_comments() {{\n"
-        f"using namespace admin;\nusing namespace std::literals;\nreturn {{\n{rows}}};\n}}\n", "utf-8")
+        f"using namespace admin;\nusing namespace std::literals;\nreturn {{\n{rows}}};\n}}\n",
+        "utf-8")
     paths = " ".join(str(one).replace(" ", "\\ ") for one in headers)
     pathlib.Path(depfile).write_text(f"{output}: {paths}\n", "utf-8")
 

@@ -179,9 +179,9 @@ BOOST_AUTO_TEST_CASE(only_answers_that_are_redacted_have_payloads) {
   for (std::size_t at = 0; (at = document.find("\"payload\": {", at)) != std::string::npos; ++at) {
     ++payloads;
   }
-  // Eight payload fields are redacted (queue, two of peek, retained, latest, three of receipts),
-  // two need the role `watch` (messages, history), and five are parameters.
-  BOOST_TEST(payloads == 15U);
+  // Four records are redacted (QueuedMessage, RetainedMessage, LatestMessage, ReceiptInfo), one
+  // needs the role `watch` (PastMessage), and five payloads are parameters.
+  BOOST_TEST(payloads == 10U);
   admin::Queue queue;
   queue.messages.emplace_back().payload = "secret";
   admin::Retained retained;

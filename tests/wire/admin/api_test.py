@@ -1,10 +1,7 @@
 """The HTTP API of a node: who may ask what, what it answers, what hostile peers can do to it.
 https_test.py has the same over TLS."""
-import json
-import re
-
 from tests.wire.admin.hostile_peers import REQUESTS, besiege
-from tests.wire.admin.served import Served, Stream, operations, send
+from tests.wire.admin.served import Served, Stream, operations, parameters_of, referred, send
 from tests.wire.harness import MB, OWN, Bystander, main, memory, slow
 from tools.testbed import check, equal, until
 from tools.testbed.packets import puback, publish
@@ -12,19 +9,12 @@ from tools.testbed.packets import puback, publish
 EVERYTHING = {"publish", "client", "clients", "queue", "route", "retained", "status"}
 
 
-def referred(document, schema):
-    """The schema itself, if it is a reference."""
-    while "$ref" in schema:
-        found = document
-        for part in schema["$ref"].removeprefix("#/").split("/"):
-            found = found[part]
-        schema = found
-    return schema
-
-
 def fits(document, schema, value, where):
     """A check of the few words of JSON Schema that the document uses."""
-    schema = referred(document, schema.get("oneOf", [schema])[0])  # the other is for a dry run
+    if "oneOf" in schema:  # the second answer is for a dry run
+        schema = schema["oneOf"][{bool: 1, str: 2}.get(type(value), 0)]
+    schema = referred(document, schema)
+    check(value in schema.get("enum", [value]), f"{where}: {value!r} is not in its enum")
     if value is None:
         check(schema.get("nullable"), f"{where}: null")
         return
@@ -75,14 +65,18 @@ def test_the_openapi_document_is_complete():
     with Served() as broker:
         document = broker.document()
         equal(document["openapi"][:2], "3.", "version")
-        used = set(re.findall(r'"#/components/([^"]+)"', json.dumps(document)))
-        for one in used:
-            check(referred(document, {"$ref": "#/components/" + one}), one)
-        for name, method, _ in operations(document):
+        for name, record in document["components"]["schemas"].items():
+            for key, field in record["properties"].items():
+                check(field.get("description"), f"{name}::{key} needs a comment in its header")
+        for name, method, required in operations(document):
             about = document["paths"]["/api/" + name][method.lower()]
-            check(about["summary"] and about["responses"]["200"]["description"], name)
-            for parameter in about.get("parameters", []):
-                check(parameter["description"] and parameter["schema"]["type"], name)
+            check(about["summary"] and {"name": about["tags"][0]} in document["tags"], name)
+            for key, schema in parameters_of(document, name).items():
+                check(schema.get("description"), f"{name}: {key} needs a line of help")
+                if key in required and schema["type"] == "string":
+                    check(schema.keys() & {"example", "enum"}, f'{name}: {key} needs "such as"')
+                if key.split("_")[-1] in ("s", "ms", "bytes", "rate"):
+                    equal(schema["type"], "integer", f"{name}: {key}")
 
 
 @OWN

@@ -4,6 +4,7 @@ import concurrent.futures
 import contextlib
 import json
 import os
+import re
 import signal
 
 from tests.wire.admin.api_site import Site, remote
@@ -38,7 +39,8 @@ def test_each_parameter_at_its_greatest_size_leaves_all_others_alone():
                       f"{one.key} must be at most" not in text, what)
             # Such a tenant or topic is beyond the token. A sender's own topics replace those given.
             elif status != 403 and not (one.key == "topics" and one.token.startswith("send")):
-                check(f"at most {one.beyond}" in text and (status == 413 or one.key in text), what)
+                check(re.search(f"(at most|integer from [0-9]+ to) {one.beyond}", text) and
+                      (status == 413 or one.key in text), what)
         after, exported = others_of(site)
         for old, new in zip(before, after):
             equal([one for one in new if one not in old], [one for one in old if one not in new])

@@ -68,7 +68,7 @@ def test_actors_waits_and_the_log_level():
         equal(ask(data, "waits")["waits"], [], "nothing waits")
         check("no cluster" in ctl(data, "balancers"), "a node alone has no balancers")
         check("test builds" in ctl(data, "fail", "sync_ms", "200", fails=True), "no fail points")
-        check("levels are" in ctl(data, "log", "loud", fails=True), "no such level")
+        check("must be error, warning" in ctl(data, "log", "loud", fails=True), "no such level")
         ctl(data, "log", "debug")
         broker.client("seen")
 

@@ -11,7 +11,7 @@ import threading
 
 from tests.wire.admin.api_site import Site
 from tests.wire.admin.neighbours import CONFINED, PRIVATE, populate
-from tests.wire.admin.served import operations
+from tests.wire.admin.served import operations, parameters_of
 from tests.wire.messages import leave
 from tools.testbed import check, equal, until
 from tools.testbed.packets import PUBACK, connect, prop, publish, subscribe
@@ -153,13 +153,15 @@ def list_of(key, schema, count, size):
     """`count` items, whose texts have `size` bytes together."""
     sizes = [size // count + (i < size % count) for i in range(count)]
     texts = [text_of(key, f"{i:x}", one) for i, one in enumerate(sizes)]
-    fields = list(schema["items"].get("properties", ()))
-    return [{fields[0]: text} for text in texts] if fields else texts
+    field = {"messages": "topic", "user_properties": "name"}.get(key)
+    return [{field: text} for text in texts] if "$ref" in schema["items"] else texts
 
 
 def values_of(key, schema, usual):
     """The greatest values of a parameter, and the smallest beyond its bounds with their limits."""
-    if schema["type"] == "integer":
+    if "oneOf" in schema:
+        yield 2**63 - 1, None
+    elif schema["type"] == "integer":
         yield schema.get("maximum", 2**63 - 1), None
         if "maximum" in schema:
             yield schema["maximum"] + 1, None if key == "limit" else schema["maximum"]
@@ -193,9 +195,7 @@ def walk(site):
     """Yields each Request for the caller to perform. The last ones erase the tenant's things."""
     document = site.api.document()
     for name, method, sample in sorted(operations(document), key=lambda one: one[1]):
-        (about,) = document["paths"][f"/api/{name}"].values()
-        schemas = ({one["name"]: one["schema"] for one in about["parameters"]} if method == "GET"
-                   else about["requestBody"]["content"]["application/json"]["schema"]["properties"])
+        schemas = parameters_of(document, name)
         check(name in CONFINED or method == "GET" or name == "diff" or "dry_run" in schemas, name)
         for token, secret in site.kinds.items():
             # The role is checked before the parameters, so this is never carried out.

@@ -62,6 +62,22 @@ class Served(Configured):
         return self.call("POST", operation, self.token, **parameters)
 
 
+def referred(document, schema):
+    """The schema itself, if it is a reference."""
+    schema = schema.get("allOf", [schema])[0]
+    return document["components"]["schemas"][schema["$ref"].split("/")[-1]] \
+        if "$ref" in schema else schema
+
+
+def parameters_of(document, name):
+    """The schema of each parameter of this operation, by its name."""
+    (about,) = document["paths"][f"/api/{name}"].values()
+    if "requestBody" in about:
+        return about["requestBody"]["content"]["application/json"]["schema"]["properties"]
+    return {one["name"]: one.get("content", {}).get("application/json", one)["schema"]
+            for one in about["parameters"]}
+
+
 def operations(document):
     """(id, method, sample parameters) of each."""
     for path, methods in document["paths"].items():

@@ -5,17 +5,15 @@ import re
 
 from tests.wire.admin.api_site import Site, remote
 from tests.wire.admin.neighbours import CONFINED, PRIVATE, attempt, populate, state_of
-from tests.wire.admin.served import Stream, make_token, operations
+from tests.wire.admin.served import Stream, make_token, operations, parameters_of
 from tests.wire.harness import OWN, main, slow
 from tools.testbed import check, equal, skald, until
 from tools.testbed.packets import puback, publish
 
 
 def text_parameters(document, name):
-    (about,) = document["paths"][f"/api/{name}"].values()
-    schemas = ({one["name"]: one["schema"] for one in about["parameters"]} if "parameters" in about
-               else about["requestBody"]["content"]["application/json"]["schema"]["properties"])
-    return [key for key, schema in schemas.items() if schema["type"] == "string"]
+    return [key for key, schema in parameters_of(document, name).items()
+            if schema.get("type") == "string"]
 
 
 def walk(site, token):
