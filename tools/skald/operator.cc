@@ -461,6 +461,10 @@ int perform(const Command& command, admin::SendMessage& send, const Invocation& 
   const bool is_for_many = command.line.count("--prefix") + command.line.count("--list") > 0;
   if (is_for_many == (command.line.count("payload") > 0))
     return call.fail("write CLIENT TOPIC PAYLOAD; or TOPIC PAYLOAD with --prefix or --list");
+  if (call.status.supported_level < 4 &&
+      (send.payload_is_utf8 || !send.user_properties.empty() ||
+       !(send.encoding + send.content_type + send.correlation_data).empty()))
+    return call.fail("the release of that node would ignore --encoding and the properties");
   if (!is_for_many) return call.show(send);
   admin::SendToMany many = command.many;
   static_cast<admin::DirectMessage&>(many) = send;

@@ -516,13 +516,15 @@ void LoopQueries::read_history(const ShowHistory& question, std::function<void(A
       });
 }
 
-static broker::ReceiptCalls::Message message_of(const std::string& id, const DirectMessage& send) {
+static broker::ReceiptCalls::Message message_of(const std::string& id, Message send) {
+  std::string response_topic = std::exchange(send.response_topic, {});  // it may differ by client
   return {id,
           send.topic,
-          send.payload,
+          std::move(send.payload),
           static_cast<codec::QoS>(send.qos),
-          static_cast<std::uint32_t>(send.expiry_s),
-          send.response_topic};
+          static_cast<std::uint32_t>(send.message_expiry_s),
+          std::move(response_topic),
+          send.properties()};
 }
 
 /// Returns false unless the command is for many clients.

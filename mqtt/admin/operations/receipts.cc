@@ -87,15 +87,17 @@ std::string OneReceipt::view(const Receipts& answer, const ClusterStatus&) {
 }
 
 void DirectMessage::add_parameters(Parameters& all) {
-  all.insert(all.end(), {{"topic", as_string(&topic), "topic",
-                          "a topic to which the client has subscribed", kRequired},
-                         {"payload", as_data(&payload), "payload", "text"},
-
-                         {"qos", between(&qos, 1, 2), "--qos", "1 or 2, because QoS 0 has no ack"},
-                         {"expiry_s", between(&expiry_s, 1, UINT32_MAX), "--expiry-s",
-                          "after this time it is not sent any more"},
-                         {"response_topic", as_string(&response_topic), "--response-topic",
-                          "where the client publishes its answer"}});
+  for (Parameter one : Message::parameters()) {
+    const std::string_view name = one.name;
+    if (name == "topic")
+      one.help = "a topic to which the client has subscribed, such as door/7/open";
+    if (name == "qos")
+      one = {"qos", between(&qos, 1, 2), "--qos", "1 or 2, because QoS 0 has no ack"};
+    if (name == "message_expiry_s")
+      one = {"expiry_s", between(&message_expiry_s, 1, UINT32_MAX), "--expiry-s",
+             "after this time it is not sent any more"};
+    if (name != "retain") all.push_back(one);
+  }
 }
 
 Parameters SendMessage::parameters() {
@@ -107,19 +109,27 @@ Parameters SendMessage::parameters() {
   return all;
 }
 
-Status SendMessage::check() const {
+Status SendMessage::check() {
   const Status message = check_message();
   return message ? OneReceipt::check() : message;
 }
 
-Status DirectMessage::check_message() const {
+Status DirectMessage::check_message() {
   const auto is_name = [](const std::string& text) {
     return topic::check_name(text) == topic::Refusal::none && codec::is_utf8(text);
   };
   if (!is_name(topic)) return Error{"topic must be a topic name, without wildcards"};
   if (!response_topic.empty() && !is_name(response_topic))
     return Error{"response_topic must be a topic name, without wildcards"};
-  return {};
+  if (!response_topic.empty() && !correlation_data.empty())
+    return Error{
+        "with a response_topic, the id is the correlation data; leave out correlation_data"};
+  // Otherwise a sender could forge $clientid, which `publish` replaces.
+  if (std::ranges::any_of(user_properties,
+                          [](const auto& one) { return one.name.starts_with('$'); }))
+    return Error{"the names of user_properties must not begin with $"};
+  if (const Status fits = Message::check(); !fits) return fits;
+  return payload_is_utf8 && !codec::is_utf8(payload) ? Error{"the payload is not UTF-8"} : Status();
 }
 
 Parameters ShowReceipt::parameters() {

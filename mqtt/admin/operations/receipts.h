@@ -7,7 +7,7 @@
 
 #include "config/base/wall_time.h"
 #include "mqtt/admin/operations/cluster_status.h"
-#include "mqtt/admin/operations/operation.h"
+#include "mqtt/admin/operations/message.h"
 
 namespace skald::inbox {
 struct Receipt;
@@ -75,26 +75,23 @@ struct AwaitedReceipt : OneReceipt {
   Parameter wait_parameter();
 };
 
-struct DirectMessage {
-  std::string topic;
-  std::string payload;
-  std::uint64_t qos = 1;
-  std::uint64_t expiry_s = 3600;
-  std::string response_topic;
+/// It is never retained. Its parameter `expiry_s` is `message_expiry_s`, which cannot be 0 here.
+struct DirectMessage : Message {
+  DirectMessage() { message_expiry_s = 3600; }
 
  protected:
   void add_parameters(Parameters& all);
-  Status check_message() const;
+  Status check_message();
 };
 
 struct SendMessage : AwaitedReceipt, DirectMessage {
   static constexpr OperationInfo kInfo = info(
       "send", config::Role::send, "send a message to one client, with a receipt",
       "It waits in a persistent session until it expires. No client gets the same `id` twice, so a "
-      "request may be repeated. Send a binary payload as the body, as application/octet-stream.");
+      "request may be repeated.");
 
   Parameters parameters();
-  Status check() const;
+  Status check();
 };
 
 struct ShowReceipt : AwaitedReceipt {

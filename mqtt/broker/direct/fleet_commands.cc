@@ -76,8 +76,8 @@ void FleetCommands::call_clients(Job& job) {
     ++job.counts.repeated;
     job.counts.unacknowledged += earlier != Fate::acknowledged;
   };
-  while (has_more(job) && !is_early(job) &&
-         job.open * (kCallBytes + job.order.message.payload.size()) < kOpenBytes) {
+  const std::size_t bytes = job.order.message.payload.size() + job.order.message.properties.size();
+  while (has_more(job) && !is_early(job) && job.open * (kCallBytes + bytes) < kOpenBytes) {
     const inbox::Name client{job.order.tenant, job.order.clients[job.counts.handled++]};
     ReceiptCalls::Message message = job.order.message;
     if (job.order.rate == 0) {

@@ -83,17 +83,15 @@ void ReceiptCalls::send(const inbox::Name& client, Message message, mqtt::TimeMs
       begin({client, message.id, std::move(done), caller, loop_.now_ms + wait_ms, true});
   if (number == 0) return;
   const bool awaits_answer = !message.response_topic.empty();
+  if (awaits_answer) message.properties += request_properties(message.response_topic, message.id);
   inbox::SendDirect send{
       client, message.id,
-      mqtt::Publication::make(
-          {.publisher = inbox::kDirectPublisher,
-           .sequence = inbox::receipt_number(message.id),
-           .stamp_ms = loop_.now_ms,
-           .expiry_ms = loop_.now_ms + mqtt::TimeMs{1000} * message.expiry_s,
-           .qos = message.qos},
-          client.tenant, message.topic,
-          awaits_answer ? request_properties(message.response_topic, message.id) : "",
-          message.payload),
+      mqtt::Publication::make({.publisher = inbox::kDirectPublisher,
+                               .sequence = inbox::receipt_number(message.id),
+                               .stamp_ms = loop_.now_ms,
+                               .expiry_ms = loop_.now_ms + mqtt::TimeMs{1000} * message.expiry_s,
+                               .qos = message.qos},
+                              client.tenant, message.topic, message.properties, message.payload),
       awaits_answer};
   send.is_for_many = caller.is_for_many;
   send.response_topic = message.response_topic;

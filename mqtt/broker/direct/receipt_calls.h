@@ -33,6 +33,7 @@ class ReceiptCalls {
     codec::QoS qos = codec::QoS::at_least_once;  ///< 1 or 2
     std::uint32_t expiry_s = 3600;
     std::string response_topic{};  ///< empty: no answer is awaited
+    std::string properties{};      ///< encoded; without those that ask for the answer
   };
   /// The result is `done` or `repeated`. Any other becomes an Error with words for the operator.
   using Done = std::function<void(Result<inbox::ReceiptAnswer>)>;
