@@ -374,6 +374,8 @@ constexpr Key kKeys[] = {
    "if set, that claim has groups instead, and these give the roles", {}, kReload},
   {"admin", "login_tenant", in<kAdmin, &D::login_tenant>, 1, 255, "",
    "claim that confines the person to a tenant, if it is present", {}, kReload},
+  {"admin", "origins", in<kAdmin, &D::origins>, 0, 100, "https://host:port",
+   "web sites whose pages may call the API with a token (CORS); empty = none", {}, kReload},
   {"admin", "public_metrics", in<kAdmin, &D::public_metrics>, 0, 1, "",
    "`/metrics` needs no token; if false, it needs one that may read all tenants", {}},
   {"admin", "sys_interval_s", in<kAdmin, &D::sys_interval_s>, 0, 3600, "s",

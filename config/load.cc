@@ -494,6 +494,14 @@ class Loader {
     }
   }
 
+  static bool is_web_origin(std::string_view text) {
+    const bool is_https = text.starts_with("https://");
+    if (!is_https && !text.starts_with("http://")) return false;
+    text.remove_prefix(text.find('/') + 2);
+    return !text.empty() && !text.ends_with(is_https ? ":443" : ":80") &&
+           text.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789.-_:[]") == text.npos;
+  }
+
   void check_admin() {
     const AdminOptions& admin = loaded_.options.admin;
     if (!is_address(admin.bind)) {
@@ -532,6 +540,12 @@ class Loader {
       errors_.push_back(origin_of("admin", "tenant") +
                         ": [admin] tenant = " + quoted(admin.tenant) +
                         ": must be a tenant's name: letters, digits, _, - and .");
+    }
+    for (const std::string& one : admin.origins) {
+      if (is_web_origin(one)) continue;
+      errors_.push_back(origin_of("admin", "origins") + ": [admin] origins: " + quoted(one) +
+                        " must be as a browser sends it, such as https://app.example.org:8443: in "
+                        "lower case, and without a path, a wildcard or the scheme's usual port");
     }
     for (const std::string& entry : admin.tokens) {
       const Result<ApiToken> token = read_api_token(entry);

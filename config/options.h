@@ -426,6 +426,7 @@ struct AdminOptions {
   std::string login_role = "role";
   std::vector<std::string> login_groups;  // "ROLE GROUP"
   std::string login_tenant = "tenant";
+  std::vector<std::string> origins;  // of pages that may call the API
   bool public_metrics = true;
   std::uint16_t sys_interval_s = 10;
   std::string tenant;  // the operators' tenant

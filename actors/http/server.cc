@@ -78,6 +78,7 @@ struct Server::Connection {
   bool is_head = false;
   std::size_t body_max = 0;
   std::string holder;          // see admit_longer(); empty unless the body is longer than kBodyMax
+  std::string headers;         // see set_headers()
   std::function<void()> sent;  // see answer()
   std::function<void()> stream_ended;  // called when the stream ends; unset if not a stream
 
@@ -101,6 +102,7 @@ struct Server::Connection {
     parser->body_limit(UINT64_MAX);  // until take_head(), before which it reads no body
     body_max = kBodyMax;
     holder.clear();
+    headers.clear();
     evtimer_add(deadline, &kTimeout);
   }
   /// The request without its body. Requires: the parser has read the head.
@@ -306,6 +308,10 @@ void Server::admit_longer(std::uint64_t number, std::size_t bytes, const std::st
   connection.holder = holder;
 }
 
+void Server::set_headers(std::uint64_t number, std::string headers) {
+  connections_.at(number)->headers = std::move(headers);
+}
+
 bool Server::admits_body(const Connection& connection) {
   const std::uint64_t number = connection.number;
   if (connection.parser->get().body().size() <= kSmallBody || large_.contains(number)) return true;
@@ -395,10 +401,11 @@ void Server::send_head(const Connection& connection, const Response& response,
                       "HTTP/1.1 %d %.*s\r\n"
                       "Content-Type: %s\r\n%s"
                       "Cache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\n"
-                      "Connection: %s\r\n%s\r\n",
+                      "Connection: %s\r\n%s%s\r\n",
                       response.status, static_cast<int>(phrase.size()), phrase.data(),
                       response.type.c_str(), length.c_str(),
-                      connection.keeps_alive ? "keep-alive" : "close", response.headers.c_str());
+                      connection.keeps_alive ? "keep-alive" : "close", response.headers.c_str(),
+                      connection.headers.c_str());
 }
 
 void Server::send(Connection& connection, const Response& response) {

@@ -95,6 +95,8 @@ class Server {
   /// While it screens the request: lets its body have up to `bytes`, if it declares its length.
   /// Each `holder` can have one such request at a time; further ones get 429.
   void admit_longer(std::uint64_t number, std::size_t bytes, const std::string& holder);
+  /// Adds these lines to the response to the present request, even if the server itself refuses it.
+  void set_headers(std::uint64_t number, std::string headers);
   const Counters& counters() const { return counters_; }
   std::size_t connections() const { return connections_.size(); }
 

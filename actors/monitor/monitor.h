@@ -34,6 +34,7 @@
 #include "mqtt/admin/statistics.h"
 #include "mqtt/admin/sys_topics.h"
 #include "mqtt/api/api_handler.h"
+#include "mqtt/api/cross_origin.h"
 #include "mqtt/api/turns.h"
 #include "mqtt/auth/token_uses.h"
 #include "mqtt/journal/buffer.h"
@@ -125,6 +126,7 @@ class Monitor final : public Pinned {
   std::unique_ptr<http::Server> http_;
   std::unique_ptr<LiveMessages> live_;
   api::ApiHandler api_handler_;
+  api::CrossOrigin cross_origin_;
   auth::TokenUses token_uses_;
   http::Counters key_counters_;
   std::unique_ptr<http::Client> key_client_;         // for `[admin] login_jwks_url`

@@ -45,6 +45,7 @@ std::optional<http::Response> refusal_of_method(const http::Request& request) {
 /// Only requests with a valid token have use for a body.
 std::optional<http::Response> Monitor::screen(std::uint64_t number, const http::Request& head) {
   if (!head.path.starts_with(api::kRoot)) return answer(number, head);
+  http_->set_headers(number, cross_origin_.headers_for(head));
   follow_stored_tokens();
   const api::ApiHandler::Reply reply = api_handler_.identify(head);
   if (reply.token) http_->trust(number, owner_of_connection(*reply.token));
@@ -79,6 +80,8 @@ void Monitor::note_refusal(const http::Request& request,
 }
 
 std::optional<http::Response> Monitor::answer(std::uint64_t number, const http::Request& request) {
+  http_->set_headers(number, cross_origin_.headers_for(request));
+  if (auto preflight = cross_origin_.preflight(request)) return preflight;
   if (request.body.size() > http::Server::kBodyMax) {
     ask_large(number, request);
     return std::nullopt;
@@ -241,6 +244,7 @@ void Monitor::follow_stored_tokens() {
 void Monitor::set_tokens(const NewRules& rules) {
   const config::Options& options = *rules.options;
   api_handler_.set_tokens(options.admin.tokens);
+  cross_origin_ = {options.admin.origins};
   api_handler_.logins().configure(options, rules.users->operator_tokens());
   const http::Client::Options http{.timeout_ms = options.auth.http_timeout_ms,
                                    .ca_file = options.auth.http_ca_file};

@@ -38,7 +38,7 @@ wire_tests = {
             'declared_queues_test', 'tenant_tokens_test', 'cleaning_test', 'usage_test',
             'retries_test', 'delayed_test', 'receipts_test', 'journal_test', 'erase_test',
             'send_many_test', 'operator_logins_test', 'drops_test', 'floods_test',
-            'bounds_test', 'reused_names_test'],
+            'bounds_test', 'reused_names_test', 'origins_test'],
   'clients': ['stock_test', 'transports_test', 'browser_test', 'client_patterns_test',
               'workers_test', 'clouds_test', 'applications_test', 'psk_clients_test',
               'guide_test'],
