@@ -1,90 +1,18 @@
-"""A client that openapi-python-client makes from the node's own OpenAPI document calls every
-operation, in a cluster of three nodes. `./dev api-client` installs the generator and runs this."""
-import glob
+"""Clients that are generated from the node's own OpenAPI document call every operation, in a
+cluster of three nodes, and schemathesis compares the answers to its requests with that document.
+`./dev api-client` installs the tools and runs this."""
 import importlib
-import json
 import os
-import subprocess
+import pathlib
 import sys
 
-from tests.wire.admin.served import make_token
-from tests.wire.clients.stock import BUILT
-from tests.wire.harness import OWN, Skip, import_from, main, memory
+from tests.wire.admin.api_site import Site
+from tests.wire.admin.generated_clients import TOOLS, Python, TypeScript, run_tool
+from tests.wire.admin.neighbours import populate
+from tests.wire.harness import OWN, Skip, main, memory
 from tests.wire.messages import KEPT
-from tools.testbed import READY, Cluster, check, equal, free_ports, until
+from tools.testbed import READY, check, equal, until
 from tools.testbed.packets import puback, publish, subscribe
-
-TOOLS = os.path.join(BUILT, "openapi")
-
-
-def generate(document, place):
-    """The package `made` in this folder. What the generator warns of is a fault of the document."""
-    path = os.path.join(place, "openapi.json")
-    with open(path, "wb") as file:
-        file.write(document)
-    tools = os.path.join(TOOLS, "bin")
-    done = subprocess.run(
-        [os.path.join(tools, "openapi-python-client"), "generate", "--path", path, "--meta", "none",
-         "--output-path", os.path.join(place, "made"), "--fail-on-warning"], capture_output=True,
-        text=True, check=False, env={**os.environ, "PATH": f"{tools}:{os.environ['PATH']}"})
-    equal(done.returncode, 0, f"the generator: {done.stdout}{done.stderr}")
-
-
-def unknown(model):
-    """Names of members that the document does not have."""
-    if isinstance(model, list):
-        return [name for one in model for name in unknown(one)]
-    found = list(getattr(model, "additional_properties", ()))
-    for field in getattr(model, "__attrs_attrs__", ()):
-        found += unknown(getattr(model, field.name))
-    return found
-
-
-class Api:
-    """The generated client. Notes which operations it has called."""
-
-    def __init__(self, place, url, token):
-        import_from(place, "made")
-        self.models = importlib.import_module("made.models")
-        self.client = importlib.import_module("made").AuthenticatedClient(
-            url, token, raise_on_unexpected_status=True, timeout=20)
-        self.operations = {}
-        for path in glob.glob(os.path.join(place, "made", "api", "*", "[a-z]*.py")):
-            folder, name = path[:-3].split(os.sep)[-2:]
-            self.operations[name] = importlib.import_module(f"made.api.{folder}.{name}")
-        self.called = set()
-
-    def call(self, name, /, **parameters):
-        """The answer, of the type that the document promises."""
-        self.called.add(name)
-        title = name.title().replace("_", "")
-        operation, body = self.operations[name], getattr(self.models, f"{title}Body", None)
-        if body:
-            parameters = {"body": body(**parameters)}
-        answer = operation.sync_detailed(client=self.client, **parameters)
-        kind = getattr(self.models, title, self.models.Done if body else None)
-        if answer.status_code != 200:
-            kind = self.models.Error
-        check(isinstance(answer.parsed, kind), f"{name}: {answer}")
-        equal(unknown(answer.parsed), [], f"{name}: not in the document")
-        return answer.parsed
-
-    def command(self, name, /, **parameters):
-        done = self.call(name, **parameters)
-        check(isinstance(done, self.models.Done), f"{name}: {done}")
-
-    def refused(self, name, /, **parameters):
-        error = self.call(name, **parameters)
-        check(isinstance(error, self.models.Error), f"{name}: {error}")
-        equal(error.error.code, "refused", name)
-
-    def first_line(self, name, **parameters):
-        """Of a stream, which sync_detailed() would read to its end."""
-        self.called.add(name)
-        request = self.operations[name]._get_kwargs(**parameters)
-        with self.client.get_httpx_client().stream(**request) as stream:
-            equal(stream.status_code, 200, name)
-            return next(stream.iter_lines())
 
 
 def ask(api, node):
@@ -132,7 +60,7 @@ def manage(api):
     api.command("token_change", name="robot", role="watch")
     api.command("ban", kind="client", name="a", seconds=600)
     equal(api.call("kick", kind="tenant", name="shop").closed, 0)
-    for name, count in (("users", 3), ("roles", 1), ("tenants", 2), ("tokens", 2), ("bans", 1),
+    for name, count in (("users", 3), ("roles", 1), ("tenants", 2), ("tokens", 4), ("bans", 1),
                         ("bridges", 0), ("sinks", 0)):
         equal(len(getattr(api.call(name), name)), count, name)
     check(api.call("usage").budgets, "budgets")
@@ -153,17 +81,20 @@ def define(api):
     equal(api.call("apply", toml="").more, False)
     for noun, keys in (("sink", {"filter_": "a", "url": "http://localhost:1"}),
                        ("bridge", {"addresses": ["localhost:1"], "topics": ["a"]})):
-        for verb, more in (("add", {**keys, "paused": "true"}), ("set", {"retry_max_s": "5"}),
+        for verb, more in (("add", {**keys, "paused": True}), ("set", {"retry_max_s": 5}),
                            ("resume", {}), ("pause", {}), ("remove", {})):
             equal(len(api.call(f"{noun}_{verb}", name="n", **more).differences), 1, verb)
             equal(len(api.call("definitions").definitions), int(verb != "remove"), verb)
+            for one in api.call("definitions").definitions if verb == "set" else ():
+                values = {key.name: key.value for key in one.keys}
+                equal(repr((values["retry_max_s"], values["paused"])), "([5], [True])")
         check(api.call("keys", kind=noun).keys, "its keys")
 
 
 def keep(api):
     """Streams, receipts, and single messages of a queue."""
     api.command("stream_add", name="past", filter_="past")
-    api.command("stream_set", name="past", max_age_s="1d")
+    api.command("stream_set", name="past", max_age_s=86400)
     api.command("declare", name="work", filter_="past")
     api.command("publish", topic="past", payload="one", qos=1)
     until(lambda: api.call("streams").streams, "it is listed")
@@ -194,7 +125,7 @@ def watch(api):
 def steer(api, cluster):
     """Each command. Healthy ranges have nothing to skip: the refusal is typed, too."""
     api.command("publish", topic="home/b", payload="more", qos=1)
-    batch = [api.models.PublishBatchBodyMessagesItem(topic="home/b", payload="more")]
+    batch = [{"topic": "home/b", "payload": "bW9yZQ==", "encoding": "base64"}]
     equal(api.call("publish_batch", messages=batch).published, 1)
     api.command("declare", name="jobs", filter_="jobs", max_bytes=2 << 30)
     api.command("publish", topic="jobs", payload="one", qos=1)
@@ -211,11 +142,11 @@ def steer(api, cluster):
     api.call("clear", filter_="home/#", older="7d")
     api.call("tenant_purge", name="default", dry_run=True)
     api.command("log", level="info")
-    api.command("limit", name="TotalConnections", value="1000")
+    api.command("limit", name="TotalConnections", value=1000)
     equal([one.name for one in api.call("limits").limits], ["TotalConnections"], "changed limits")
     api.command("limit", name="TotalConnections")
     api.command("balancer", balancer="inbox.range_leader", on=False)
-    api.command("tune", balancer="inbox.range_split", setting="max_ranges", value="32")
+    api.command("tune", balancer="inbox.range_split", setting="max_ranges", value=32)
 
     def led(store):
         return next(one for one in api.call("status").ranges if one.store == store)
@@ -246,31 +177,65 @@ def steer(api, cluster):
     api.command("remove", node=dead.id)
 
 
+def cluster_of_three():
+    if not os.path.exists(TOOLS):
+        raise Skip("the tools are missing: ./dev api-client installs them")
+    return Site(3)
+
+
+def client_of(kind, site):
+    return kind(site.folder.name, site.apis[0].document(), f"http://127.0.0.1:{site.apis[0].admin}",
+                site.tokens["operate"])
+
+
+def call_every_operation(api, site):
+    ask(api, site.node)
+    keep(api)
+    watch(api)
+    steer(api, site)
+    manage(api)
+    equal({"/api/" + name.replace("_", "-") for name in api.called}, set(api.document["paths"]))
+
+
 @OWN
 @memory(400)
-def test_a_generated_client_calls_every_operation():
-    if not os.path.exists(TOOLS):
-        raise Skip("no generator of clients is there: ./dev api-client installs it")
-    token, entry = make_token("generated", "operate")
-    port = free_ports(1)[0]
-    with Cluster(start=False) as cluster:
-        with open(cluster.config(0), "a", encoding="ascii") as file:
-            file.write(f"[admin]\nport = {port}\ntokens = {json.dumps([entry])}\n")
-        cluster.start_all()
-        until(lambda: cluster.has_voters(3), "three voters", READY)
-        url, place = f"http://127.0.0.1:{port}", cluster.folder.name
-        with importlib.import_module("urllib.request").urlopen(url + "/api/openapi.json") as answer:
-            document = answer.read()
-        importlib.import_module("openapi_spec_validator").validate(json.loads(document))
-        generate(document, place)
-        api = Api(place, url, token)
-        ask(api, cluster.nodes[0])
-        keep(api)
-        watch(api)
-        steer(api, cluster)
-        manage(api)
-        equal(api.called, set(api.operations), "operations that were called")
-        equal(len(api.called), len(json.loads(document)["paths"]), "operations of the document")
+def test_a_client_for_python_calls_every_operation():
+    with cluster_of_three() as site:
+        importlib.import_module("openapi_spec_validator").validate(site.api.document())
+        api = client_of(Python, site)
+        reader = site.node.subscriber(("bytes", 0))
+        api.publish_bytes(b"\0\xff", topic="bytes")
+        check(reader.receive().endswith(b"\0\xff"), "a binary body")
+        call_every_operation(api, site)
+
+
+@OWN
+@memory(800)
+def test_a_client_for_typescript_calls_every_operation():
+    with cluster_of_three() as site, client_of(TypeScript, site) as api:
+        call_every_operation(api, site)
+        api.check_types()
+
+
+@OWN
+@memory(800)
+def test_schemathesis_finds_no_answer_that_differs_from_its_declaration():
+    checks = ("not_a_server_error,status_code_conformance,content_type_conformance,"
+              "response_headers_conformance,response_schema_conformance")
+    with cluster_of_three() as site:
+        for tenant in ("shop", "default"):
+            populate(site, tenant, "mine")
+        for method in ("GET", "POST"):  # the queries first, while there is something to show
+            said = run_tool(
+                site.folder.name, "schemathesis", "run",
+                f"http://127.0.0.1:{site.api.admin}/api/openapi.json", "--checks", checks,
+                "--header", f"Authorization: Bearer {site.tokens['operate']}",
+                "--include-method", method, "--exclude-path", "/api/messages",  # it never ends
+                "--phases", "examples,coverage,fuzzing", "--request-timeout", "30",
+                "--max-examples", os.environ.get("SKALD_EXAMPLES", "20"),
+                "--suppress-health-check", "all", "--continue-on-failure",
+                SCHEMATHESIS_HOOKS=str(pathlib.Path(__file__).with_name("schemathesis_hooks.py")))
+            print(said[said.rindex("SUMMARY"):])
 
 
 if __name__ == "__main__":
