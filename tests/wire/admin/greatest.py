@@ -20,6 +20,8 @@ TENANT = "shop"
 BODY_BYTES = 1 << 20
 OF_THE_OPERATOR = ("[[sink]]\nname = 'out'\ntype = 'http'\nfilter = 'out'\n"
                    "url = 'http://127.0.0.1:1/'\n"
+                   "[[bridge]]\nname = 'far'\naddresses = ['127.0.0.1:1']\ntopics = ['a out']\n"
+                   "paused = true\n"
                    "[[role]]\nname = 'kept'\nrules = ['allow all a']\n")
 # With these an operation searches all that the tenant has, but leaves it for the next request.
 SPARING = {
@@ -39,6 +41,7 @@ DRY = {"tenant": {"name": TENANT}, "role": {"name": "kept"}, "token": {"name": "
        "sink": {"name": "out"}, "mute": {"kind": "sink_lags"}, "unmute": {"kind": "sink_lags"},
        "sink-add": {"name": "new", "filter": "a", "url": "http://127.0.0.1:1/"},
        "bridge-add": {"name": "new", "addresses": ["127.0.0.1:1"], "topics": ["a out"]},
+       "bridge": {"name": "far"},
        "limit": {"tenant": TENANT, "name": "MaxSessionExpirySeconds", "value": "1"}}
 FILTERS = ("filter", "filters", "topics")
 
