@@ -358,6 +358,9 @@ struct ListTokens {
 };
 
 struct TokenFields {
+  static constexpr std::string_view kRoles[] = {"read",    "watch", "operate",
+                                                "publish", "send",  "disabled"};
+
   std::string name{};
   std::string role{};
 };
@@ -378,7 +381,7 @@ struct AddToken : TokenFields {
     return {
         {"name", as_string(&name), "name",
          "the token's user or purpose for the log, such as grafana", kRequired},
-        {"role", one_of(&role, config::kRoleNames), "--role",
+        {"role", one_of(&role, kRoles), "--role",
          "read (if absent), watch, operate, publish or send", !kRequired, "read"},
         {"tenant", as_name(&tenant), "--tenant", "confine the token to this tenant"},
         {"topics", as_string(&topics), "--topics",
@@ -395,8 +398,6 @@ struct ChangeToken : TokenFields {
                                        .handler = {Handler::records}};
 
   Parameters parameters() {
-    static constexpr std::string_view kRoles[] = {"read",    "watch", "operate",
-                                                  "publish", "send",  "disabled"};
     return {{"name", as_string(&name), "name", "its name, such as grafana", kRequired},
             {"role", one_of(&role, kRoles), "role",
              "read, watch, operate, publish, send or disabled", kRequired}};
