@@ -45,7 +45,8 @@ Parameters Message::parameters() {
       {"payload", as_data(&payload), "payload", "text such as open, or Base64; see the encoding"},
       {"qos", between(&qos, 0, 2), "--qos", "0, 1 or 2"},
       {"retain", &retain, "--retain", "retain the message for later subscribers"},
-      {"payload_is_utf8", &payload_is_utf8, "--utf8", "tell receivers that the payload is text"},
+      {"payload_is_utf8", &payload_is_utf8, "--utf8",
+       "tell receivers that the payload is text, which it must be"},
       {"encoding", one_of(&encoding, kEncodings), "--encoding",
        "of payload and correlation data: text or base64"},
       {"message_expiry_s", any_32_bits(&message_expiry_s), "--message-expiry-s",
@@ -56,7 +57,7 @@ Parameters Message::parameters() {
       {.name = "correlation_data",
        .value = text_up_to(&correlation_data, UINT16_MAX / 3 * 4),
        .word = "--correlation-data",
-       .help = "for the receiver to repeat in its answer",
+       .help = "for the receiver to repeat in its answer; `send` refuses it with a response topic",
        .is_secret = true},
       {"user_properties", list_up_to(&user_properties, codec::kUserPropertiesMax, kDataBytes),
        "--user-property", "names and values, in order"}};
