@@ -8,10 +8,15 @@ import sys
 import tempfile
 import traceback
 
-from tools.testbed import ROOT, check
+from tools.testbed import ROOT, Skip, check
 
 HOME = f"{ROOT}/build-deploy"
-PACKAGES = ["kubernetes-helm", "kubernetes-server", "kubernetes-client", "etcd", "docker-compose"]
+PACKAGES = ["kubernetes-helm", "kubernetes-server", "kubernetes-node", "kubernetes-client", "etcd",
+            "coredns", "docker-compose"]
+# Debian's packages, and a program of each.
+UNPACKED = {"docker-registry": "docker-registry", "containerd": "containerd", "runc": "runc",
+            "containernetworking-plugins": "host-local"}
+UNSHARE = ["unshare", "--net", "--pid", "--uts", "--ipc", "--mount-proc", "--kill-child"]
 
 
 def attempt(*command, **options):
@@ -49,8 +54,10 @@ def unpack_programs(name, to):
     with tempfile.TemporaryDirectory() as folder:
         run("apt-get", "download", name, cwd=folder)
         run("dpkg-deb", "-x", os.listdir(folder)[0], "root", cwd=folder)
-        for program in glob.glob(f"{folder}/root/**/bin/*", recursive=True):
-            shutil.copy(program, to)
+        for place in ("*bin", "cni"):
+            for program in glob.glob(f"{folder}/root/**/{place}/*", recursive=True):
+                if os.path.isfile(program):
+                    shutil.copy(program, to)
 
 
 def isolated(test):
@@ -60,23 +67,29 @@ def isolated(test):
         code = 0
         try:
             test(folder)
+        except Skip as why:
+            print(f"skipped: {why}")
         except Exception:
             traceback.print_exc()
             code = 1
         os._exit(code)  # the kernel ends all that the test has started
     if os.geteuid() != 0:
         raise SystemExit("this test makes namespaces, so it takes root")
-    if not os.path.exists(f"{HOME}/bin/kubectl"):
+    if refusal := attempt(*UNSHARE, "true").stderr:
+        print(f"skipped: this machine allows no namespaces: {refusal.strip()}")
+        return
+    if not os.path.exists(f"{HOME}/bin/kubelet"):
         if not shutil.which("micromamba"):
             raise SystemExit(f"micromamba is needed to install {', '.join(PACKAGES)}")
         run("micromamba", "create", "-y", "-q", "-p", HOME, "-c", "conda-forge", *PACKAGES)
-    if not os.path.exists(f"{HOME}/bin/docker-registry"):
-        unpack_programs("docker-registry", f"{HOME}/bin")
+    for package, program in UNPACKED.items():
+        if not os.path.exists(f"{HOME}/bin/{program}"):
+            unpack_programs(package, f"{HOME}/bin")
     folder = tempfile.mkdtemp(prefix="skald-deploy-")
     # The shell is the first process, and collects the orphans.
     code = subprocess.call(
-        ["setpriv", "--pdeathsig", "KILL", "unshare", "--net", "--pid", "--mount-proc",
-         "--kill-child", "bash", "-c", '"$@"; exit', "-", sys.executable, "-u", *sys.orig_argv[1:]],
+        ["setpriv", "--pdeathsig", "KILL", *UNSHARE,
+         "bash", "-c", '"$@"; exit', "-", sys.executable, "-u", *sys.orig_argv[1:]],
         env={"PATH": f"{HOME}/bin:{os.environ['PATH']}", "HOME": folder, "PYTHONPATH": ROOT,
              "DEPLOY_TEST_FOLDER": folder})
     if code != 0:
