@@ -41,13 +41,13 @@ class Image:
 class Container:
     """Starts `command` as process 1, without privileges, in a root that is read-only.
 
-    `mounts`: (source, path in the container, read-only). `user`: "UID:GID".
+    `mounts`: (source, path in the container, read-only).
     """
 
-    def __init__(self, image, name, host, command, variables=(), mounts=(), user=None):
+    def __init__(self, image, name, host, command, variables=(), mounts=()):
         self.variables = dict(one.split("=", 1) for one in image.config["Env"]) | dict(variables)
         self.log_file, self._pid = f"{image.folder}/logs/{name}.log", None
-        uid, gid = (user or image.config["User"]).split(":")
+        uid, gid = image.config["User"].split(":")
         self.user = ["--setuid", uid, "--setgid", gid]
         devices = [(f"/dev/{one}", f"/dev/{one}", False) for one in ("null", "zero", "urandom")]
         root = self._root(image, [*devices, (host.resolver, "/etc/resolv.conf", True), *mounts])
@@ -109,7 +109,3 @@ class Container:
 
     def ctl(self, *words):
         return json.loads(self.run("skald", "ctl", "--json", *words))
-
-    def add_user(self, name):
-        """Returns the password."""
-        return self.ctl("user", "add", name)["secrets"][0]["secret"]

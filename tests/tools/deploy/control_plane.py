@@ -12,12 +12,15 @@ from .network import GATEWAY
 
 CHART = f"{ROOT}/tools/deploy/helm/skald"
 PORT = 6443
+SERVICES = "10.96.0.0/24"
 CONTROLLERS = ("deployment,statefulset,endpointslice,disruption,garbagecollector,serviceaccount,"
                "root-ca-cert-publisher,persistentvolume-binder,pvc-protection,replicaset,job")
 
 
-def path_of(kind, thing):
-    return "/api/v1/namespaces/{namespace}/{}/{name}".format(kind, **thing["metadata"])
+def is_ready(thing):
+    """A pod or a machine."""
+    return any((one["type"], one["status"]) == ("Ready", "True")
+               for one in thing["status"].get("conditions", []))
 
 
 class ControlPlane:
@@ -25,10 +28,10 @@ class ControlPlane:
 
     def __init__(self, folder):
         self.token, own = secrets.token_hex(), f"{folder}/api"
-        certificate(own, f"IP:{GATEWAY}")
+        certificate(own, f"IP:{GATEWAY},IP:10.96.0.1")
         run("openssl", "genrsa", "-out", f"{folder}/accounts.key")
         self.tls = ssl.create_default_context(cafile=f"{own}.crt")
-        config = write(f"{folder}/.kube/config", json.dumps({
+        self.kubeconfig = write(f"{folder}/.kube/config", json.dumps({
             "apiVersion": "v1", "kind": "Config", "current-context": "test",
             "clusters": [{"name": "test", "cluster": {
                 "server": f"https://{GATEWAY}:{PORT}", "certificate-authority": f"{own}.crt"}}],
@@ -41,7 +44,8 @@ class ControlPlane:
         start("etcd", f"--data-dir={folder}/etcd", "--unsafe-no-fsync",
               port=2379).wait_until_it_listens()
         start("kube-apiserver", "--etcd-servers=http://127.0.0.1:2379",
-              f"--advertise-address={GATEWAY}", "--service-cluster-ip-range=10.96.0.0/24",
+              f"--advertise-address={GATEWAY}", f"--service-cluster-ip-range={SERVICES}",
+              "--kubelet-preferred-address-types=InternalIP",
               f"--tls-cert-file={own}.crt", f"--tls-private-key-file={own}.key",
               f"--token-auth-file={tokens}", "--authorization-mode=RBAC",
               "--service-account-issuer=https://kubernetes.default.svc",
@@ -51,9 +55,10 @@ class ControlPlane:
               port=PORT).wait_until_it_listens(120)
         until(lambda: self.request("GET", "/readyz").status == 200 or elapse(0.5),
               "the API server is ready", 120)
-        shared = [f"--kubeconfig={config}", "--leader-elect=false", "--secure-port=0"]
+        shared = [f"--kubeconfig={self.kubeconfig}", "--leader-elect=false", "--secure-port=0"]
         start("kube-controller-manager", *shared, f"--controllers={CONTROLLERS}",
-              f"--root-ca-file={own}.crt", "--pvclaimbinder-sync-period=2s")
+              f"--root-ca-file={own}.crt", "--pvclaimbinder-sync-period=2s",
+              f"--flex-volume-plugin-dir={folder}/plugins")
         # A pod whose claim was not bound at the first tries may wait five minutes otherwise.
         start("kube-scheduler", *shared, "--pod-max-in-unschedulable-pods-duration=5s")
 
@@ -71,7 +76,7 @@ class ControlPlane:
         check(answer.status < 300, f"{method} {path}: {text}")
         return json.loads(text)
 
-    def watch(self, path):
+    def watch(self, path, on_change=lambda thing: None):
         """A dictionary that follows the objects at `path`, by (namespace, name)."""
         things = {}
 
@@ -80,6 +85,7 @@ class ControlPlane:
             for line in self.request("GET", f"{path}?{query}"):
                 event = json.loads(line)
                 check(event["type"] != "ERROR", f"the watch of {path}: {line}")
+                on_change(event["object"])
                 about = event["object"]["metadata"]
                 if event["type"] == "DELETED":
                     del things[about["namespace"], about["name"]]

@@ -3,11 +3,18 @@ import itertools
 import socket
 import struct
 import threading
-import time
 
 from .machine import attempt, run, write
 
+BRIDGE, SUBNET = "hosts", "10.244.0.0/24"
 GATEWAY = "10.244.0.1"  # the test itself
+
+
+def make_bridge():
+    # Without an address of its own, a bridge takes that of a link, and changes it with that.
+    run("ip", "-batch", "-", input=(
+        f"link set lo up\nlink add {BRIDGE} address 02:00:00:00:00:01 type bridge\n"
+        f"address add {GATEWAY}/24 dev {BRIDGE}\nlink set {BRIDGE} up\n"))
 
 
 class Host:
@@ -16,11 +23,11 @@ class Host:
     def __init__(self, folder, number):
         self.address, self.link = f"10.244.0.{number}", f"host{number}"
         self.namespace = write(f"{folder}/{self.link}/net", "")
-        self.resolver = f"{folder}/{self.link}/resolv.conf"
+        self.resolver = write(f"{folder}/{self.link}/resolv.conf", f"nameserver {GATEWAY}\n")
         run("unshare", f"--net={self.namespace}", "ip", "-batch", "-", input=(
             f"link add eth0 type veth peer name {self.link} netns 1\nlink set lo up\n"
             f"address add {self.address}/24 dev eth0\nlink set eth0 up\n"))
-        run("ip", "link", "set", self.link, "master", "hosts", "up")
+        run("ip", "link", "set", self.link, "master", BRIDGE, "up")
 
     def refuses_anonymous_clients(self):
         """Also on loopback, from where a sidecar brings them."""
@@ -28,42 +35,28 @@ class Host:
                                                "mosquitto_pub", "-h", to, "-t", "a", "-n").stderr
                    for to in (self.address, "127.0.0.1"))
 
-    def remove(self):
-        run("ip", "link", "delete", self.link)
-
 
 class Network:
-    """`resolve(name)` returns addresses. The server repeats an answer, also a negative one, for
-    `cache_seconds`."""
+    """`resolve(name)` returns addresses."""
 
-    def __init__(self, folder, cache_seconds=0):
-        self.folder, self.numbers = folder, itertools.count(2)
-        self.resolve, self.cache_seconds = lambda name: [], cache_seconds
-        # Without an address of its own, a bridge takes that of a link, and changes it with that.
-        run("ip", "-batch", "-", input=(
-            "link set lo up\nlink add hosts address 02:00:00:00:00:01 type bridge\n"
-            f"address add {GATEWAY}/24 dev hosts\nlink set hosts up\n"))
+    def __init__(self, folder):
+        self.folder, self.numbers, self.resolve = folder, itertools.count(2), lambda name: []
+        make_bridge()
         self.socket = socket.socket(type=socket.SOCK_DGRAM)
         self.socket.bind((GATEWAY, 53))
         threading.Thread(target=self._serve, daemon=True).start()
 
-    def host(self, resolver_lines=""):
-        host = Host(self.folder, next(self.numbers))
-        write(host.resolver, f"nameserver {GATEWAY}\n{resolver_lines}")
-        return host
+    def host(self):
+        return Host(self.folder, next(self.numbers))
 
     def _serve(self):
-        cache = {}
         while True:
             query, sender = self.socket.recvfrom(4096)
             labels, at = [], 12
             while query[at]:
                 labels.append(query[at + 1:at + 1 + query[at]].decode())
                 at += 1 + query[at]
-            name = ".".join(labels).lower()
-            if name not in cache or cache[name][0] <= time.monotonic():
-                cache[name] = time.monotonic() + self.cache_seconds, self.resolve(name)
-            addresses = cache[name][1]
+            addresses = self.resolve(".".join(labels).lower())
             records = [struct.pack(">HHHIH", 0xC00C, 1, 1, 5, 4) + socket.inet_aton(address)
                        for address in addresses if query[at + 1:at + 3] == b"\0\1"]
             head = struct.pack(">5H", 0x8580 if addresses else 0x8583, 1, len(records), 0, 0)

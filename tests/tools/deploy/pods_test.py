@@ -1,4 +1,4 @@
-"""The Helm chart under a real control plane, with its pods running under load: `./dev pods`.
+"""The Helm chart on real Kubernetes, with its pods running under load: `./dev pods`.
 
 Helm and the controllers of Kubernetes decide when pods start and stop, by the chart's probes and
 hooks alone. The test does only what docs/guides/containers.md tells an operator to do, and
@@ -16,18 +16,19 @@ import traceback
 
 from tests.docs.elsewhere import PODS_TEST
 from tests.docs.terminal import Terminal
-from tools.testbed import ROOT, check, elapse, equal, until
+from tools.testbed import ROOT, Server, check, elapse, equal, until
 
 from .container import Image, password_in
 from .control_plane import CHART, ControlPlane
-from .kubelet import ZONES, Kubelet
+from .disks import provide_disks
+from .kubelet import ZONES, skip_unless_possible, start_machines
 from .load import Load
 from .machine import attempt, certificate, isolated, read, run, write
-from .network import Network
-from .registry import REGISTRY
+from .network import make_bridge
+from .pod import Pods
+from .registry import REGISTRY, push, start_registry
 from .release import Release
 
-DNS_CACHE = 30  # seconds, as CoreDNS is mostly configured
 WILL_GRACE = 30  # seconds that a client has to come back when a node has sent it away
 AUTOSCALED = "edge.enabled=true,edge.autoscaling.enabled=true"
 MISTAKES = {
@@ -68,50 +69,49 @@ class Story:
     """Each step begins and ends with a cluster that is whole."""
 
     def __init__(self, program, folder):
-        self.folder, network, image = folder, Network(folder, DNS_CACHE), Image(program, folder)
-        self.program, self.api = program, ControlPlane(folder)
+        self.folder, self.program, self.image = folder, program, Image(program, folder)
+        make_bridge()
+        self.api = ControlPlane(folder)
         for kind in ("ServiceMonitor", "PrometheusRule"):
             self.api.define("monitoring.coreos.com", kind)
-        self.kubelet = Kubelet(self.api, network, image)
-        self.release, self.load, self.killed = Release(self.kubelet, "plain"), None, False
-        self.terminal = Terminal(image.sources(), "kubectl", self.kubectl)
+        start_registry(self.image)
+        start_machines(self.api, folder)
+        provide_disks(self.api, folder)
+        self.pods, self.load, self.killed = Pods(self.api), None, False
+        self.release = Release(self.api, self.pods, "plain")
+        self.terminal = Terminal(self.image.sources(), "kubectl", self.kubectl)
         self.terminal.placeholders = {"REGISTRY": REGISTRY, "VERSION": "later"}
-        self.forwarded = {}  # hosts by port
+        self.forwarder = None
         os.mkdir(f"{folder}/bin")
         os.symlink(os.path.abspath(program), f"{folder}/bin/skald")
         os.environ["PATH"] = f"{folder}/bin:{os.environ['PATH']}"
 
     def kubectl(self, words):
-        """The real one, except for the three commands that a kubelet serves."""
-        def pod(name):
-            return self.kubelet.pod(self.release.namespace, name)
-        match words:
-            case ["exec", "-i", name, "--", *command]:
-                return pod(name).container.inside(*command)
-            case ["exec", name, "--", *command]:
-                return ["sh", "-c", '"$@" </dev/null', "-", *pod(name).container.inside(*command)]
-            case ["logs", name]:
-                text = self.terminal.quoted("until it says")
-                self.release.wait_for(lambda: pod(name) and pod(name).container
-                                      and text in pod(name).container.log, f"{name} says {text}")
-            case ["port-forward", name, *ports]:
-                self.forwarded = dict.fromkeys(ports, pod(name).host)
-            case _:
-                return ["command", "kubectl", *words]
-        return None
+        """The real one. The reader repeats `logs`, and leaves `port-forward` running."""
+        if words[0] == "port-forward":
+            self.forwarder = Server(["kubectl", *words], int(words[-1]))
+            return self.forwarder.wait_until_it_listens(60)
+        if words[0] == "logs":
+            self.wait_for_log(self.terminal.quoted("until it says"))
+        return ["command", "kubectl", *words]
 
-    def kill(self, pods):
+    def wait_for_log(self, text):
+        self.release.wait_for(lambda: (pod := self.release.pod(0)) and text in pod.log()
+                              or elapse(1), f"the first pod says {text}")
+
+    def kill(self, pods, delete=False):
+        """With `delete`, they die during their preStop hooks."""
         self.killed = True
-        for pid in [pod.container.pid() for pod in pods]:
+        for pod, pid in [(pod, pod.pid()) for pod in pods]:
+            if delete:
+                self.api.call("DELETE", pod.path)
             os.kill(pid, signal.SIGKILL)
-        until(lambda: len(self.kubelet.crashes) == len(pods), "the containers end")
-        self.kubelet.crashes.clear()
+        until(lambda: len(self.pods.crashes) == len(pods), "the containers end", 120)
+        self.pods.crashes.clear()
 
     def replace(self, pods):
         """The pods die without a word, and Kubernetes makes new ones."""
-        for pod in pods:
-            self.api.call("DELETE", pod.path)
-        self.kill(pods)  # during their preStop hooks
+        self.kill(pods, delete=True)
         self.release.wait(len(self.release.pods()))
 
     def set_secrets(self, password):
@@ -122,7 +122,7 @@ class Story:
         self.release.set_secret("users", {"passwords": read(f"{self.folder}/users")})
 
     def lets_in(self, pod, site, password):
-        return attempt("mosquitto_pub", "-h", pod.host.address, "-p", "8883", "--insecure",
+        return attempt("mosquitto_pub", "-h", pod.address, "-p", "8883", "--insecure",
                        "--cafile", f"{self.folder}/{site}.crt", "-u", "bob", "-P", password,
                        "-t", "$none", "-n").returncode == 0
 
@@ -132,7 +132,7 @@ class Story:
 
     def https(self, path, authority, token=""):
         return run("curl", "-fsS", "--cacert", write(f"{self.folder}/trusted", authority),
-                   "--connect-to", f"::{self.release.pod(0).host.address}:",
+                   "--connect-to", f"::{self.release.pod(0).address}:",
                    "-H", f"Authorization: Bearer {token}", f"https://node.skald:9883/{path}")
 
     # -- the steps
@@ -141,24 +141,29 @@ class Story:
         password = password_in(self.terminal.follow("image.repository=REGISTRY")[-1])
         self.release.wait(3)
         token, _ = self.terminal.follow("kubectl port-forward")
-        # A forwarded connection arrives on the loopback address of the pod.
-        run("nsenter", f"--net={self.forwarded['1883'].namespace}", "mosquitto_pub",
-            "-u", "alice", "-P", password, "-t", "a", "-n")
-        run("nsenter", f"--net={self.forwarded['9883'].namespace}", "curl", "-fsS",
-            "-H", f"Authorization: Bearer {token}", "http://127.0.0.1:9883/api/status")
+        run("mosquitto_pub", "-u", "alice", "-P", password, "-t", "a", "-n")
+        run("curl", "-fsS", "-H", f"Authorization: Bearer {token}",
+            "http://127.0.0.1:9883/api/status")
+        # A forwarded connection arrives on the pod's loopback address, as that of a sidecar does.
+        for host in ("127.0.0.1", self.release.address()[0]):
+            check("not authorised" in attempt("mosquitto_pub", "-h", host, "-t", "a", "-n").stderr,
+                  f"an anonymous client is let in at {host}")
+        self.forwarder.kill()
         equal(len({ZONES[pod.spec["nodeName"]] for pod in self.release.pods()}), 3, "zones")
-        check(self.release.pod(0).host.refuses_anonymous_clients(), "an anonymous client is let in")
-        self.load = Load(self.release.address, self.release.pod(0).container.add_user("load"))
+        status = self.release.pod(0).run("cat", "/proc/1/status").decode()
+        check("Seccomp:\t2" in status and "CapBnd:\t0000000000000000" in status, status)
+        user = self.release.pod(0).ctl("user", "add", "load", "--roles", "all")
+        self.load = Load(self.release.address, user["secrets"][0]["secret"])
 
     def rolling_update(self):
-        before = {pod.host.address for pod in self.release.pods()}
+        before = {pod.address for pod in self.release.pods()}
         access = self.secret("skald-authority", "tls.crt"), self.secret("skald-token", "token")
         self.set_secrets("first")
         self.release.upgrade(
             "listeners.mqtts.port=8883,listeners.mqtts.protocol=tls,listeners.mqtts.secret=site",
             "secrets={users},config.auth.password_file=/etc/secrets/users/passwords")
         self.release.wait(3)
-        equal(before & {pod.host.address for pod in self.release.pods()}, set(), "old addresses")
+        equal(before & {pod.address for pod in self.release.pods()}, set(), "old addresses")
         self.https("api/status", *access)
 
     def swapped_secrets(self):
@@ -169,7 +174,7 @@ class Story:
         for pod in pods:
             self.release.wait_for(lambda: self.lets_in(pod, "second", "second"), "the new Secrets")
             check(not self.lets_in(pod, "second", "first"), "the old password is accepted")
-            self.release.wait_for(lambda: "shop" in str(pod.container.ctl("tenants")), "the tenant")
+            self.release.wait_for(lambda: "shop" in str(pod.ctl("tenants")), "the tenant")
         self.release.wait(3)
         equal(self.release.pods(), pods, "the pods")
 
@@ -177,21 +182,22 @@ class Story:
         """The rollout stops at its first pod, and a rollback mends that."""
         others = self.release.pods()[:-1]
         self.release.upgrade("config.mqtt.max_inflite=50")
-        until(lambda: self.kubelet.crashes, "a pod refuses the key", 120)
+        until(lambda: self.pods.crashes, "a pod refuses the key", 120)
         broken = self.release.pods()[-1]
-        check("max_inflite" in broken.container.log, "its log does not name the key")
+        check("max_inflite" in broken.log() + broken.log("--previous"), "its log does not name the key")
         self.release.helm("rollback")
-        until(lambda: self.release.pods()[-1] is not broken, "the pod is replaced", 120)
-        equal(set(self.kubelet.crashes), {f"{broken.name} ended with 1"}, "containers")
-        self.kubelet.crashes.clear()
+        until(lambda: self.release.pods()[-1] != broken, "the pod is replaced", 120)
+        equal(set(self.pods.crashes), {f"{broken.name} ended with 1"}, "containers")
+        self.pods.crashes.clear()
         self.release.wait(len(others) + 1)
         equal(self.release.pods()[:-1], others, "the other pods")
 
     def upgrade(self):
         """To the same image under another tag."""
-        self.kubelet.registry.push(self.kubelet.image, "later")
+        push(self.image, "later")
         self.terminal.follow("image.tag=VERSION")
-        equal({pod.main["image"] for pod in self.release.pods()}, {f"{REGISTRY}/skald:later"})
+        equal({pod.spec["containers"][0]["image"] for pod in self.release.pods()},
+              {f"{REGISTRY}/skald:later"})
         self.release.wait(3)
 
     def next_release(self):
@@ -199,10 +205,10 @@ class Story:
         os.mkdir(f"{self.folder}/trial")
         image = Image(f"{os.path.dirname(self.program)}/tests/upgrade/skald-trial",
                       f"{self.folder}/trial")
-        self.kubelet.registry.push(image, image.tag)
+        push(image, image.tag)
         self.release.upgrade(f"image.tag={image.tag},level=5")  # the Job has to await the rollout
         self.release.wait(3)
-        equal({pod.container.ctl("status")["level"] for pod in self.release.pods()}, {5}, "levels")
+        equal({pod.ctl("status")["level"] for pod in self.release.pods()}, {5}, "levels")
 
     def scale(self, count):
         staying = self.release.pods()[:count]
@@ -223,12 +229,11 @@ class Story:
         """It comes and goes without a restart of the other pods, and without a removal."""
         release, core = self.release, self.release.pods()
         release.upgrade("edge.enabled=true")
-        release.wait_for(lambda: len(self.kubelet.endpoints(release.namespace, "skald"))
-                         == len(core) + 2, "the Service has the edge pods")
-        equal(sum(node["edge"] for node in core[0].container.ctl("nodes")), 2, "edge nodes")
+        release.wait_for(lambda: release.endpoints() == len(core) + 2, "the Service has the edge pods")
+        equal(sum(node["edge"] for node in core[0].ctl("nodes")), 2, "edge nodes")
         budget = self.api.call("GET", release.path("poddisruptionbudgets/skald", "apis/policy"))
         equal(budget["status"]["expectedPods"], len(core), "pods in the disruption budget")
-        core[0].container.ctl("rebalance")
+        core[0].ctl("rebalance")
         release.upgrade(AUTOSCALED)
         release.upgrade("edge.enabled=false")
         release.wait(len(core))
@@ -243,7 +248,7 @@ class Story:
         pods = self.release.pods()
         self.release.wait_for(lambda: evicts(pods[0]), "the budget allows one eviction")
         check(not evicts(pods[1]), "the budget allows two evictions")
-        self.release.wait_for(lambda: self.release.pod(0) is not pods[0], "the pod ends")
+        self.release.wait_for(lambda: self.release.pod(0) != pods[0], "the pod ends")
         self.release.wait(len(pods))
 
     def late_wills(self):
@@ -270,17 +275,17 @@ class Story:
 
     def lost_volume(self):
         """That of the first seed, which must not found another cluster."""
-        before = self.release.pod(0).container.ctl("status")
+        before = self.release.pod(0).ctl("status")
         self.api.call("DELETE", self.release.path("persistentvolumeclaims/data-skald-0"))
         self.replace([self.release.pod(0)])
-        after = self.release.pod(0).container.ctl("status")
+        after = self.release.pod(0).ctl("status")
         check(after["self"] != before["self"], "the node has kept its volume")
         equal(after["cluster"], before["cluster"], "its cluster")
 
     def replaced_volume(self):
-        before = self.release.pod(1).container.ctl("status")
+        before = self.release.pod(1).ctl("status")
         self.terminal.follow("kubectl delete pod")
-        after = self.release.pod(1).container.ctl("status")
+        after = self.release.pod(1).ctl("status")
         check(after["self"] != before["self"], "the node has kept its volume")
         self.release.wait(3)
 
@@ -303,21 +308,22 @@ class Story:
     def restore(self):
         """Into another release, which has every option of the chart."""
         owed = set(self.load.acknowledged)
-        backup = self.release.pod(1).container.run("skald", "ctl", "backup", "-")
+        backup = self.release.pod(1).run("skald", "ctl", "backup", "-")
         self.load.running, self.killed = False, True  # a restore publishes wills
         self.load.verify_away(self.load.acknowledged)
         self.release.uninstall()
-        self.release = release = Release(self.kubelet, "full")
+        self.release = release = Release(self.api, self.pods, "full")
         self.set_secrets("third")
         printed = self.terminal.follow("kubectl create secret")[-1]
         release.install(*full_values(re.search(r"\b[0-9a-f]{64}\b", printed)[0]))
-        release.wait_for(lambda: release.pod(0) and release.pod(0).container, "the first pod runs")
+        self.wait_for_log("waiting for a backup")
         pod, upload = release.pod(0), ["sh", "-c", "cat >restore.part && mv restore.part restore"]
-        first = pod.container
-        first.run(*upload, given=backup[:len(backup) // 2])
-        until(lambda: pod.container is not first, "half a backup is refused", 60)
-        self.kubelet.crashes.remove("skald-0 ended with 1")
-        pod.container.run(*upload, given=backup)
+        pod.run(*upload, given=backup[:len(backup) // 2])
+        until(lambda: self.pods.crashes, "half a backup is refused", 120)
+        self.pods.crashes.remove("skald-0 ended with 1")
+        release.wait_for(lambda: "running" in release.pod(0).containers[-1]["state"]
+                         and release.pod(0).containers[-1]["restartCount"], "the pod waits again")
+        pod.run(*upload, given=backup)
         release.wait(4)
         self.load.address = release.address
         self.load.verify_away(owed)
@@ -325,7 +331,7 @@ class Story:
 
     def options(self):
         release, group = self.release, "apis/monitoring.coreos.com"
-        equal({node["name"]: node["zone"] for node in release.pod(0).container.ctl("nodes")},
+        equal({node["name"]: node["zone"] for node in release.pod(0).ctl("nodes")},
               {pod.name: ZONES[pod.spec["nodeName"]] for pod in release.pods()}, "the zones")
         monitor = self.api.call("GET", release.path("servicemonitors/skald", group))["spec"]
         authority = self.secret(**monitor["endpoints"][0]["tlsConfig"]["ca"]["secret"])
@@ -335,7 +341,7 @@ class Story:
         rules = self.api.call("GET", release.path("prometheusrules/skald", group))["spec"]
         equal(sum(len(one["rules"]) for one in rules["groups"]),
               read(f"{ROOT}/tools/grafana/alerts.yml").count("- alert:"), "alert rules")
-        check(release.pod(0).container.run("cat", "/etc/extra/passwords").startswith(b"bob:"),
+        check(release.pod(0).run("cat", "/etc/extra/passwords").startswith(b"bob:"),
               "the extra volume")
 
     def added_values(self):
@@ -401,6 +407,7 @@ def main():
     def test(folder):
         threading.excepthook = fail_with_thread
         lint()
+        skip_unless_possible(folder)
         story = Story(arguments.program, folder)
         print("Kubernetes", story.api.call("GET", "/version")["gitVersion"],
               "and Helm", run("helm", "version", "--short").strip())
@@ -409,7 +416,7 @@ def main():
             getattr(story, step)()
             result = story.load.verify()
             check(story.killed or not story.load.wills, f"{step}: false wills: {story.load.wills}")
-            equal(story.kubelet.crashes, [], "containers")
+            equal(story.pods.crashes, [], "containers")
             print(f"ok {step} in {time.monotonic() - began:.0f} s: {result}")
         if set(STEPS) <= set(arguments.steps):
             story.terminal.check_all_followed(PODS_TEST)

@@ -1,7 +1,5 @@
 """An installed chart, as its operator sees it."""
-import random
-
-from tools.testbed import check, elapse, equal, until
+from tools.testbed import elapse, equal, until
 
 from .control_plane import CHART
 from .machine import run
@@ -13,11 +11,14 @@ PATIENCE = 300  # seconds for a rollout, as in helm
 class Release:
     """Is called "skald", and has a namespace of its own, which becomes the current one."""
 
-    def __init__(self, kubelet, namespace):
-        self.kubelet, self.api, self.namespace = kubelet, kubelet.api, namespace
+    def __init__(self, api, all_pods, namespace):
+        self.api, self.all_pods, self.namespace = api, all_pods, namespace
         self.api.add_namespace(namespace)
         run("kubectl", "config", "set-context", "--current", "--namespace", namespace)
         self.sets = self.api.watch(self.path("statefulsets", "apis/apps"))
+        self.claims = self.api.watch(self.path("persistentvolumeclaims"))
+        self.services = self.api.watch(self.path("services"))
+        self.slices = self.api.watch(self.path("endpointslices", "apis/discovery.k8s.io"))
 
     def path(self, rest, group="api"):
         return f"/{group}/v1/namespaces/{self.namespace}/{rest}"
@@ -35,22 +36,25 @@ class Release:
         self.api.set_secret(self.namespace, name, files)
 
     def pod(self, number):
-        return self.kubelet.pod(self.namespace, f"skald-{number}")
+        return self.all_pods.get(self.namespace, f"skald-{number}")
 
     def pods(self):
         return [self.pod(n) for n in range(self.sets[self.namespace, "skald"]["spec"]["replicas"])]
 
     def address(self):
-        """Where the Service leads a client."""
-        endpoints = self.kubelet.endpoints(self.namespace, "skald")
-        check(endpoints, "the Service has no pod that is ready")
-        _, address, ports = random.choice(endpoints)
-        return address, ports["mqtt"]
+        service = self.services[self.namespace, "skald"]["spec"]
+        return service["clusterIP"], service["ports"][0]["port"]
+
+    def endpoints(self):
+        """The number of pods to which the Service leads."""
+        return sum(one["conditions"]["ready"] for part in list(self.slices.values())
+                   if part["metadata"]["labels"]["kubernetes.io/service-name"] == "skald"
+                   for one in part["endpoints"] or [])
 
     def wait_for(self, condition, what):
         """Fails at once when a container crashes meanwhile."""
-        until(lambda: self.kubelet.crashes or condition() or elapse(0.3), what, PATIENCE)
-        equal(self.kubelet.crashes, [], "containers")
+        until(lambda: self.all_pods.crashes or condition() or elapse(0.3), what, PATIENCE)
+        equal(self.all_pods.crashes, [], "containers")
 
     def wait(self, count):
         """As `kubectl rollout status`. Then exactly these pods have to be the cluster."""
@@ -62,20 +66,19 @@ class Release:
                     and all(status.get(key) == count
                             for key in ("replicas", "readyReplicas", "updatedReplicas"))
                     and all(pod and pod.ready for pod in self.pods())
-                    and len(self.kubelet.endpoints(self.namespace, "skald")) == count)
+                    and self.endpoints() == count)
         self.wait_for(rolled_out, f"{count} pods are ready")
         names = [f"skald-{number}" for number in range(count)]
 
         def whole(pod):
-            status = pod.container.ctl("status")
+            status = pod.ctl("status")
             return (sorted(node["name"] for node in status["nodes"]) == names
                     and status["may_fail"] == min(1, (count - 1) // 2))
         self.wait_for(lambda: all(map(whole, self.pods())) or elapse(1), f"the nodes are {names}")
         self.wait_for(lambda: [f"data-{name}" for name in names] == sorted(
-            name for space, name in list(self.kubelet.claims) if space == self.namespace),
-            "only these pods have claims")
+            name for _, name in list(self.claims)), "only these pods have claims")
 
     def uninstall(self):
-        pods = self.pods()
+        count = len(self.pods())
         self.helm("uninstall")
-        self.wait_for(lambda: all(pod.reported[0] == "Succeeded" for pod in pods), "the pods end")
+        self.wait_for(lambda: not any(map(self.pod, range(count))), "the pods end")
