@@ -24,9 +24,7 @@ FOLLOWED_BY = {
     # namespaces. That tests names, paths, order and the commands in the containers, but not
     # Docker's own options.
     IMAGE_TEST: r"(\(umask 077; )?docker (run|exec|volume|compose) .*",
-    # The programs, the registry and the control plane are real. Three commands of kubectl are
-    # stand-ins: `exec` runs its command in the pod, `logs` reads the pod's log, and after
-    # `port-forward` the test connects to those ports from within the pod.
+    # The programs, the registry and Kubernetes are real.
     PODS_TEST: r"(\(umask 077; )?kubectl .*|helm (?!.* level=).*|skopeo .* docker://\S+",
 }
 

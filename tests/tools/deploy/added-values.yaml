@@ -1,4 +1,4 @@
-# Options that the stand-in for the kubelet cannot run. The API server checks them.
+# Options that only the API server checks.
 fullnameOverride: broker
 edge: {enabled: true, autoscaling: {enabled: true}}
 level: 4

@@ -10,6 +10,7 @@ import tempfile
 from tools.deploy.image.archive import write_native_archive
 from tools.testbed import PATIENCE, ROOT, check
 
+from .inside import Inside
 from .machine import attempt, read, run, write
 
 
@@ -38,7 +39,7 @@ class Image:
         return folder
 
 
-class Container:
+class Container(Inside):
     """Starts `command` as process 1, without privileges, in a root that is read-only.
 
     `mounts`: (source, path in the container, read-only).
@@ -62,6 +63,7 @@ class Container:
     def _root(image, mounts):
         root = tempfile.mkdtemp(dir=image.folder, prefix="root-")
         run("cp", "-al", f"{image.root}/.", root)
+        os.symlink("/proc/self/fd/0", f"{root}/dev/stdin")
         run("mount", "--bind", root, root)
         for source, path, read_only in mounts:
             if os.path.isdir(source):
@@ -106,6 +108,3 @@ class Container:
         done = self.attempt(*command, given=given)
         check(done.returncode == 0, f"{command}: {done.stdout} {done.stderr}")
         return done.stdout
-
-    def ctl(self, *words):
-        return json.loads(self.run("skald", "ctl", "--json", *words))

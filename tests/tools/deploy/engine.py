@@ -59,6 +59,10 @@ class Engine:
                 container = self.start(once, services[name] | {"command": command}, volume)
                 until(lambda: text in container.log or not container.alive(), text, 60)
                 self.remove(once, signal.SIGINT)
+            case ["cp", source, target]:
+                name, path = source.split(":")
+                run("cp", "-a", f"/proc/{self.containers[name].pid()}/root{path}", target,
+                    cwd=self.terminal.folder)
             case ["rm", "-sf", name]:
                 self.remove(name)
             case ["down", "-v"]:
@@ -80,7 +84,7 @@ class Engine:
         if not os.path.isabs(source):
             source = self._folder_of(source)
             if not os.path.exists(source):
-                run("cp", "-a", self.image.root + DATA, source)
+                run("cp", "-a", self.image.root + target, source)
         return source, target, read_only
 
     def start(self, name, service, *volumes):

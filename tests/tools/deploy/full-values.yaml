@@ -1,5 +1,5 @@
 # Every option of the chart but `edge` and those of added-values.yaml, for pods_test.py. That adds the image
-# and the hash of the token.
+# and the hashes of the tokens.
 image: {pullPolicy: Always, pullSecrets: [registry]}
 replicas: 4
 listeners:
@@ -15,6 +15,8 @@ config:
 secrets: [users, site]
 authority: {existingSecret: own-authority}
 apiToken: {existingSecret: own-token}
+metricsToken: {existingSecret: own-metrics}
+backup: {size: 2Gi, className: slow}
 storage: {size: 1Gi, className: fast}
 restore: true
 service:

@@ -17,8 +17,8 @@ MAX_BYTES = 60e6
 NODES = ["node1", "node2", "node3"]
 
 
-def stock_client(program, address, password, *words):
-    login = ["-u", "alice", "-P", password] if password else []
+def stock_client(program, address, password, *words, user="alice"):
+    login = ["-u", user, "-P", password] if password else []
     return attempt(program, "-h", address, *login, "-t", "a", "-q", "1", *words)
 
 
@@ -35,6 +35,12 @@ def wait_for_retained(engine, name, password):
           f"{name} has the retained message", 60)
 
 
+def check_needs_role(node, address):
+    password = node.add_user("roleless")
+    said = stock_client("mosquitto_pub", address, password, "-V", "5", "-n", user="roleless").stderr
+    check("Not authorized" in said, f"a user without a role may publish: {said}")
+
+
 def without_configuration(engine):
     equal(list(engine.image.config["Volumes"]), [DATA], "the volumes")
     password = password_in(engine.terminal.follow("docker run")[-1])
@@ -45,19 +51,27 @@ def without_configuration(engine):
     check("user add" in node.log, f"the log does not say how to let clients in: {node.log}")
     check(host.refuses_anonymous_clients(), "an anonymous client is let in")
     check(retain(host.address, password), "the user is refused")
+    check_needs_role(node, host.address)
     engine.remove("skald")
     engine.start("again", {"image": IMAGE}, f"skald:{DATA}")
     wait_for_retained(engine, "again", password)
     engine.remove("again")
 
 
-def upgrade_and_restore(engine, entrance, password):
-    """Clients connect to the service `entrance`."""
+def upgrade_and_restore(engine, name, entrance, password):
+    """Clients connect to the service `entrance`, and operators to the node `name`."""
+    for service, about in engine.project["services"].items():
+        check(about.get("logging", {}).get("options", {}).keys() >= {"max-size", "max-file"},
+              f"the log of {service} has no limit")
+    check_needs_role(engine.containers[name], engine.hosts[entrance].address)
     engine.terminal.follow("--no-deps")
     wait_for_retained(engine, entrance, password)
     engine.terminal.follow("docker compose exec -T")
     backup = f"{engine.terminal.folder}/skald.backup"
     equal(os.stat(backup).st_mode & 0o77, 0, "the permissions of others for the backup")
+    scheduled = engine.containers[name].scheduled_backup()
+    engine.terminal.follow("docker compose cp")
+    os.rename(f"{engine.terminal.folder}/backups/{scheduled}", backup)
     os.chown(backup, 10001, -1)  # the page asks for this in words
     engine.terminal.follow("docker compose down -v")
     engine.wait_until_healthy(*engine.containers)
@@ -68,7 +82,7 @@ def compose_one(engine):
     password = password_in(engine.terminal.follow("compose/one")[-1])
     check(engine.hosts["skald"].refuses_anonymous_clients(), "an anonymous client is let in")
     check(retain(engine.hosts["skald"].address, password), "the user is refused")
-    upgrade_and_restore(engine, "skald", password)
+    upgrade_and_restore(engine, "skald", "skald", password)
     engine.remove("skald")
 
 
@@ -99,7 +113,7 @@ def compose_three(engine):
           "the cluster is whole", 60)
     # HAProxy has to find all three at new addresses. The page upgrades node1.
     terminal.enter("docker compose up -d --no-deps --wait node3")
-    upgrade_and_restore(engine, "haproxy", password)
+    upgrade_and_restore(engine, "node1", "haproxy", password)
 
 
 def test(folder):

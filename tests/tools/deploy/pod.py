@@ -1,14 +1,14 @@
 """Pods, as the API server and kubectl show them."""
-import json
 import subprocess
 
 from tools.testbed import check
 
 from .control_plane import is_ready
+from .inside import Inside
 from .machine import attempt, read, run
 
 
-class Pod:
+class Pod(Inside):
     """Its state at one moment. Two objects are equal if they are of the same pod."""
 
     def __init__(self, pod):
@@ -42,9 +42,6 @@ class Pod:
         check(done.returncode == 0, f"{self.name}: {command}: {done.stdout} {done.stderr}")
         return done.stdout
 
-    def ctl(self, *words):
-        return json.loads(self.run("skald", "ctl", "--json", *words))
-
 
 class Pods:
     """All pods of the cluster, and the containers that have failed or were restarted."""
@@ -61,7 +58,8 @@ class Pods:
         for container in pod.containers:
             for state in ("lastState", "state"):
                 end = container[state].get("terminated", {})
-                is_crash = end.get("exitCode") or (state == "lastState" and container["restartCount"])
-                if is_crash and end.get("containerID") and end["containerID"] not in self._ended:
-                    self._ended.add(end["containerID"])
+                was_restarted = state == "lastState" and container["restartCount"]
+                run_id = end.get("containerID")  # a container that has never run has none
+                if run_id and (end["exitCode"] or was_restarted) and run_id not in self._ended:
+                    self._ended.add(run_id)
                     self.crashes.append(f"{pod.name} ended with {end['exitCode']}")

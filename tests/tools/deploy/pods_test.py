@@ -8,10 +8,12 @@ import argparse
 import base64
 import json
 import os
+import pathlib
 import re
 import signal
 import threading
 import time
+import tomllib
 import traceback
 
 from tests.docs.elsewhere import PODS_TEST
@@ -30,6 +32,7 @@ from .registry import REGISTRY, push, start_registry
 from .release import Release
 
 WILL_GRACE = 30  # seconds that a client has to come back when a node has sent it away
+CHART_1_2 = "b16d0a93885afda59099aae8f31f33179598fd7e"
 AUTOSCALED = "edge.enabled=true,edge.autoscaling.enabled=true"
 MISTAKES = {
     f"{AUTOSCALED},edge.autoscaling.minReplicas=9": "minReplicas",
@@ -45,21 +48,31 @@ MISTAKES = {
     "ingress.enabled=true,ingress.listener=mqtt,listeners.mqtt.protocol=ws": "ingress.host",
     "fullnameOverride=a.b": "fullnameOverride",
     "apiToken.existingSecret=own": "apiToken.sha256",
+    "metricsToken.existingSecret=own": "metricsToken.sha256",
 }
 
 
-def full_values(token_hash):
+def full_values(api_hash="a" * 64, metrics_hash="b" * 64):
     return ["-f", f"{ROOT}/tests/tools/deploy/full-values.yaml",
-            "--set", f"apiToken.sha256={token_hash}"]
+            "--set", f"apiToken.sha256={api_hash},metricsToken.sha256={metrics_hash}"]
+
+
+def node_file(*words):
+    text = run("helm", "template", CHART, "--set", "image.repository=skald", *words)
+    return tomllib.loads(base64.b64decode(re.search(r"skald.toml: (\S+)", text)[1]).decode())
 
 
 def lint():
     image = ["--set", "image.repository=skald"]
-    for values in ([], full_values("a" * 64)):
+    for values in ([], full_values()):
         run("helm", "lint", "--strict", CHART, *image, *values)
         run("helm", "lint", "--strict", CHART, *image, *values, "--set", AUTOSCALED)
     digits = run("helm", "template", CHART, *image, "-f", "-", input="image: {tag: 1234567}")
     check('"skald:1234567"' in digits, "a tag of digits is changed")
+    own = node_file("--set", "config.auth.default_role=all,config.admin.public_metrics=true",
+                    "--set", "config.backup.directory=")
+    equal((own["auth"]["default_role"], own["admin"]["public_metrics"], own["backup"]),
+          ("all", True, {"directory": ""}), "values that replace the chart's defaults")
     for setting, words in MISTAKES.items():
         done = attempt("helm", "template", CHART, *image, "--set", setting)
         check(done.returncode != 0 and words in done.stderr, f"{setting}: {done.stderr}")
@@ -68,8 +81,9 @@ def lint():
 class Story:
     """Each step begins and ends with a cluster that is whole."""
 
-    def __init__(self, program, folder):
+    def __init__(self, program, old_program, folder):
         self.folder, self.program, self.image = folder, program, Image(program, folder)
+        self.old_program = old_program or program
         make_bridge()
         self.api = ControlPlane(folder)
         for kind in ("ServiceMonitor", "PrometheusRule"):
@@ -114,6 +128,13 @@ class Story:
         self.kill(pods, delete=True)
         self.release.wait(len(self.release.pods()))
 
+    def wait_for_backups(self):
+        """Of the pods of the StatefulSet, and of no others."""
+        pods = self.release.pods()
+        self.release.wait_for(lambda: ["ok"] * len(pods) == [
+            one["state"] for one in pods[0].ctl("backups")["backups"]] or elapse(1),
+            "each node has a backup")
+
     def set_secrets(self, password):
         """A certificate for listeners, and a file with the user "bob"."""
         self.release.set_secret("site", certificate(f"{self.folder}/{password}", "DNS:site"))
@@ -152,8 +173,23 @@ class Story:
         equal(len({ZONES[pod.spec["nodeName"]] for pod in self.release.pods()}), 3, "zones")
         status = self.release.pod(0).run("cat", "/proc/1/status").decode()
         check("Seccomp:\t2" in status and "CapBnd:\t0000000000000000" in status, status)
-        user = self.release.pod(0).ctl("user", "add", "load", "--roles", "all")
-        self.load = Load(self.release.address, user["secrets"][0]["secret"])
+        password = self.release.pod(0).add_user("load", "--roles", "all")
+        self.load = Load(self.release.address, password)
+
+    def safe_defaults(self):
+        """Those of `skald init`."""
+        pod = self.release.pod(0)
+        password = pod.add_user("roleless")
+        said = attempt("mosquitto_pub", "-h", pod.address, "-u", "roleless", "-P", password,
+                       "-V", "5", "-q", "1", "-t", "a", "-n").stderr
+        check("Not authorized" in said, f"a user without a role may publish: {said}")
+        reader = ["-H", f"Authorization: Bearer {self.secret('skald-metrics-token', 'token')}"]
+        equal([run("curl", "-ks", "-o", "/dev/null", "-w", "%{http_code}", *words,
+                   f"https://{pod.address}:9883/{path}")
+               for path, words in (("metrics", []), ("metrics", reader),
+                                   ("api/level", [*reader, "--json", '{"to": 4}']))],
+              ["401", "200", "403"], "the answers to a stranger and to the token for metrics")
+        self.wait_for_backups()
 
     def rolling_update(self):
         before = {pod.address for pod in self.release.pods()}
@@ -170,11 +206,13 @@ class Story:
         pods = self.release.pods()
         check(all(self.lets_in(pod, "first", "first") for pod in pods), "bob is refused")
         self.set_secrets("second")
-        self.release.upgrade("config.tenant.shop.profile=iot,level=3")
+        self.release.upgrade("config.tenant.shop.profile=iot,level=3,config.role[0].name=reader",
+                             "config.role[0].rules={allow subscribe #}")
         for pod in pods:
             self.release.wait_for(lambda: self.lets_in(pod, "second", "second"), "the new Secrets")
             check(not self.lets_in(pod, "second", "first"), "the old password is accepted")
             self.release.wait_for(lambda: "shop" in str(pod.ctl("tenants")), "the tenant")
+            self.release.wait_for(lambda: "reader" in str(pod.ctl("roles")), "the role")
         self.release.wait(3)
         equal(self.release.pods(), pods, "the pods")
 
@@ -184,7 +222,7 @@ class Story:
         self.release.upgrade("config.mqtt.max_inflite=50")
         until(lambda: self.pods.crashes, "a pod refuses the key", 120)
         broken = self.release.pods()[-1]
-        check("max_inflite" in broken.log() + broken.log("--previous"), "its log does not name the key")
+        check("max_inflite" in broken.log() + broken.log("--previous"), "the log lacks the key")
         self.release.helm("rollback")
         until(lambda: self.release.pods()[-1] != broken, "the pod is replaced", 120)
         equal(set(self.pods.crashes), {f"{broken.name} ended with 1"}, "containers")
@@ -229,10 +267,11 @@ class Story:
         """It comes and goes without a restart of the other pods, and without a removal."""
         release, core = self.release, self.release.pods()
         release.upgrade("edge.enabled=true")
-        release.wait_for(lambda: release.endpoints() == len(core) + 2, "the Service has the edge pods")
+        release.wait_for(lambda: release.endpoints() == len(core) + 2, "the Service has edge pods")
         equal(sum(node["edge"] for node in core[0].ctl("nodes")), 2, "edge nodes")
         budget = self.api.call("GET", release.path("poddisruptionbudgets/skald", "apis/policy"))
         equal(budget["status"]["expectedPods"], len(core), "pods in the disruption budget")
+        self.wait_for_backups()
         core[0].ctl("rebalance")
         release.upgrade(AUTOSCALED)
         release.upgrade("edge.enabled=false")
@@ -284,46 +323,54 @@ class Story:
 
     def replaced_volume(self):
         before = self.release.pod(1).ctl("status")
-        self.terminal.follow("kubectl delete pod")
+        self.terminal.follow("kubectl delete pod skald-1")
         after = self.release.pod(1).ctl("status")
         check(after["self"] != before["self"], "the node has kept its volume")
         self.release.wait(3)
 
     def restore_in_place(self):
+        """From a scheduled backup, after all volumes of data are deleted."""
         owed = set(self.load.acknowledged)
-        self.terminal.follow("-- skald ctl backup")
+        self.terminal.placeholders["FILE"] = self.release.pod(0).scheduled_backup()
         self.load.running, self.killed = False, True  # a restore publishes wills
         self.terminal.follow("restore=true")
+        self.terminal.follow("ln -s /var/backups")
         self.release.wait(3)
         self.load.verify_away(owed)
         self.load = Load(self.release.address, self.load.password)
+        self.wait_for_backups()
+        problems = str(self.release.pod(0).ctl("problems"))
+        check("data_missing" not in problems, problems)
 
-    def reinstall(self):
+    def reinstall(self, *words):
         """With the old claims, and a new authority."""
         self.killed = True
         self.release.uninstall()
-        self.release.install()
+        self.release.install(*words)
         self.release.wait(3)
 
     def restore(self):
         """Into another release, which has every option of the chart."""
         owed = set(self.load.acknowledged)
-        backup = self.release.pod(1).run("skald", "ctl", "backup", "-")
+        self.terminal.follow("-- skald ctl backup")
+        backup = pathlib.Path(self.terminal.folder, "skald.backup").read_bytes()
         self.load.running, self.killed = False, True  # a restore publishes wills
         self.load.verify_away(self.load.acknowledged)
         self.release.uninstall()
         self.release = release = Release(self.api, self.pods, "full")
         self.set_secrets("third")
-        printed = self.terminal.follow("kubectl create secret")[-1]
-        release.install(*full_values(re.search(r"\b[0-9a-f]{64}\b", printed)[0]))
+        printed = self.terminal.follow("kubectl create secret")[-2:]
+        hashes = [re.search(r"\b[0-9a-f]{64}\b", one)[0] for one in printed]
+        notes = release.install(*full_values(*hashes))
+        equal(re.findall(r"port (\d+) outside", notes), ["1884"], "warnings of plain ports")
         self.wait_for_log("waiting for a backup")
-        pod, upload = release.pod(0), ["sh", "-c", "cat >restore.part && mv restore.part restore"]
-        pod.run(*upload, given=backup[:len(backup) // 2])
+        release.pod(0).run("sh", "-c", "cat >restore.part && mv restore.part restore",
+                           given=backup[:len(backup) // 2])
         until(lambda: self.pods.crashes, "half a backup is refused", 120)
         self.pods.crashes.remove("skald-0 ended with 1")
         release.wait_for(lambda: "running" in release.pod(0).containers[-1]["state"]
                          and release.pod(0).containers[-1]["restartCount"], "the pod waits again")
-        pod.run(*upload, given=backup)
+        self.terminal.follow("cat >restore.part")
         release.wait(4)
         self.load.address = release.address
         self.load.verify_away(owed)
@@ -335,7 +382,8 @@ class Story:
               {pod.name: ZONES[pod.spec["nodeName"]] for pod in release.pods()}, "the zones")
         monitor = self.api.call("GET", release.path("servicemonitors/skald", group))["spec"]
         authority = self.secret(**monitor["endpoints"][0]["tlsConfig"]["ca"]["secret"])
-        check("skald_ready" in self.https("metrics", authority), "no metrics")
+        reader = self.secret(**monitor["endpoints"][0]["authorization"]["credentials"])
+        check("skald_ready" in self.https("metrics", authority, reader), "no metrics")
         token = self.secret("own-token", "token")
         check("jobs/#" in self.https("api/queues", authority, token), "the queue is missing")
         rules = self.api.call("GET", release.path("prometheusrules/skald", group))["spec"]
@@ -347,7 +395,7 @@ class Story:
     def added_values(self):
         """What the API server makes of them, without storing it."""
         def accepted(*words):
-            text = run("helm", "template", "skald", CHART, "-n", "default", *full_values("a" * 64),
+            text = run("helm", "template", "skald", CHART, "-n", "default", *full_values(),
                        "-f", f"{ROOT}/tests/tools/deploy/added-values.yaml",
                        "--set", "image.repository=skald", *words)
             items = run("jq", "--slurp", "[.[] | .items[]? // .]", input=run(
@@ -386,11 +434,44 @@ class Story:
     def session_away(self):
         self.load.verify_away(self.load.acknowledged)
 
+    def from_chart_1_2(self):
+        """The upgrade asks first, and a user without a role can keep its rights."""
+        self.load.running = False
+        self.release.uninstall()
+        self.release = release = Release(self.api, self.pods, "old")
+        os.mkdir(old := f"{self.folder}/old")
+        run("git", "-c", "safe.directory=*", "archive", "-o", f"{old}.tar", CHART_1_2, "tools",
+            cwd=ROOT)
+        run("tar", "-xf", f"{old}.tar", cwd=old)
+        push(Image(self.old_program, old), "1.2.0")
+        release.install(chart=f"{old}/tools/deploy/helm/skald")
+        release.wait(3)
+        self.load, self.killed = Load(release.address, release.pod(0).add_user("load")), False
+        answers = ["config.auth.default_role=all", "backup.size="]
+        for given, missing in (answers, reversed(answers)):
+            said = attempt("helm", "upgrade", "skald", CHART, "--reset-then-reuse-values",
+                           "--set", given).stderr
+            check(missing in said and given not in said, f"an upgrade without {missing}: {said}")
+        release.upgrade(*answers)
+        release.wait(3)
+        self.wait_for_backups()
 
-STEPS = ["added_values", "rolling_update", "swapped_secrets", "wrong_key", "upgrade", "grow",
-         "shrink", "grow", "eviction", "rollback", "edge_pool", "late_wills", "all_killed",
-         "lost_volume", "replaced_volume", "restore_in_place", "reinstall", "restore", "options",
-         "lost_volume", "down_to_one", "session_away"]
+    def own_volumes_later(self):
+        """For the release of from_chart_1_2, whose backups share the volumes of the data."""
+        self.terminal.follow("kubectl debug")
+        self.release.wait_for(lambda: not self.pods.get("old", "rescue"), "the copy ends")
+        self.pods.crashes[:] = [one for one in self.pods.crashes if not one.startswith("rescue ")]
+        file = max(pathlib.Path(self.terminal.folder).glob("backups/*.backup"))
+        run("skald", "ctl", "verify", str(file))
+        self.reinstall("--set", "config.auth.default_role=all")
+        self.wait_for_backups()
+
+
+STEPS = ["safe_defaults", "added_values", "rolling_update", "swapped_secrets", "wrong_key",
+         "upgrade", "grow", "shrink", "grow", "eviction", "rollback", "edge_pool", "late_wills",
+         "all_killed", "lost_volume", "replaced_volume", "restore_in_place", "reinstall", "restore",
+         "options", "lost_volume", "down_to_one", "session_away", "from_chart_1_2",
+         "own_volumes_later"]
 
 
 def fail_with_thread(failure):
@@ -402,13 +483,14 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program")
     parser.add_argument("steps", nargs="*", default=STEPS, help=f"default: {' '.join(STEPS)}")
-    arguments = parser.parse_args()
+    parser.add_argument("--old", help="the program 1.2.0, for from_chart_1_2; default: the same")
+    arguments = parser.parse_intermixed_args()
 
     def test(folder):
         threading.excepthook = fail_with_thread
         lint()
         skip_unless_possible(folder)
-        story = Story(arguments.program, folder)
+        story = Story(arguments.program, arguments.old, folder)
         print("Kubernetes", story.api.call("GET", "/version")["gitVersion"],
               "and Helm", run("helm", "version", "--short").strip())
         for step in ["first_start", *arguments.steps]:

@@ -1,5 +1,5 @@
 """An installed chart, as its operator sees it."""
-from tools.testbed import elapse, equal, until
+from tools.testbed import check, elapse, equal, until
 
 from .control_plane import CHART
 from .machine import run
@@ -26,8 +26,8 @@ class Release:
     def helm(self, command, *words):
         return run("helm", "-n", self.namespace, command, "skald", *words)
 
-    def install(self, *words):
-        self.helm("install", CHART, "--set", f"image.repository={REGISTRY}/skald", *words)
+    def install(self, *words, chart=CHART):
+        return self.helm("install", chart, "--set", f"image.repository={REGISTRY}/skald", *words)
 
     def upgrade(self, *settings):
         self.helm("upgrade", CHART, "--reset-then-reuse-values", "--set", ",".join(settings))
@@ -42,8 +42,9 @@ class Release:
         return [self.pod(n) for n in range(self.sets[self.namespace, "skald"]["spec"]["replicas"])]
 
     def address(self):
-        service = self.services[self.namespace, "skald"]["spec"]
-        return service["clusterIP"], service["ports"][0]["port"]
+        service = self.services.get((self.namespace, "skald"))
+        check(service, "there is no Service")
+        return service["spec"]["clusterIP"], service["spec"]["ports"][0]["port"]
 
     def endpoints(self):
         """The number of pods to which the Service leads."""
@@ -75,8 +76,10 @@ class Release:
             return (sorted(node["name"] for node in status["nodes"]) == names
                     and status["may_fail"] == min(1, (count - 1) // 2))
         self.wait_for(lambda: all(map(whole, self.pods())) or elapse(1), f"the nodes are {names}")
-        self.wait_for(lambda: [f"data-{name}" for name in names] == sorted(
-            name for _, name in list(self.claims)), "only these pods have claims")
+        claims = {f"{one['metadata']['name']}-{name}" for name in names
+                  for one in self.sets[self.namespace, "skald"]["spec"]["volumeClaimTemplates"]}
+        self.wait_for(lambda: claims == {name for _, name in list(self.claims)},
+                      "only these pods have claims")
 
     def uninstall(self):
         count = len(self.pods())

@@ -54,11 +54,12 @@ def packages_of_image(system, program):
 
 
 def fill(root, system, program, version):
-    for folder in ("dev", "proc", "sys", "run", "tmp", "usr/lib/ssl", "usr/lib64", "var/lib/skald"):
+    writable = ("tmp", "var/lib/skald", "var/backups/skald")
+    for folder in ("dev", "proc", "sys", "run", "usr/lib/ssl", "usr/lib64", *writable):
         os.makedirs(f"{root}/{folder}")
     # A new volume inherits this mode, so the container may run as any user. The node's own
     # directory below it is private.
-    for folder in ("tmp", "var/lib/skald"):
+    for folder in writable:
         os.chmod(f"{root}/{folder}", 0o1777)
     for path, target in LINKS.items():
         os.symlink(target, f"{root}/{path}")

@@ -1,13 +1,17 @@
 # Three nodes behind HAProxy. See docs/guides/containers.md.
 #   docker compose up -d
-#   docker compose exec node1 skald ctl user add alice
+#   docker compose exec node1 skald ctl user add alice --roles all
 name: skald-cluster
 
-x-skald: &skald
-  image: ${SKALD_IMAGE:-localhost/skald}
+x-container: &container
+  logging: {driver: json-file, options: {max-size: 10m, max-file: "5"}}
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
+
+x-skald: &skald
+  <<: *container
+  image: ${SKALD_IMAGE:-localhost/skald}
 
 x-node: &node
   <<: *skald
@@ -40,26 +44,28 @@ services:
   node1:
     <<: *node
     environment: {SKALD_NODE__NAME: node1}
-    volumes: ["data1:/var/lib/skald", "./config:/etc/skald:ro,z", "certificates:/certificates:ro"]
+    volumes: ["data1:/var/lib/skald", "backups:/var/backups/skald",
+              "./config:/etc/skald:ro,z", "certificates:/certificates:ro"]
   node2:
     <<: *node
     environment: {SKALD_NODE__NAME: node2}
-    volumes: ["data2:/var/lib/skald", "./config:/etc/skald:ro,z", "certificates:/certificates:ro"]
+    volumes: ["data2:/var/lib/skald", "backups:/var/backups/skald",
+              "./config:/etc/skald:ro,z", "certificates:/certificates:ro"]
   node3:
     <<: *node
     environment: {SKALD_NODE__NAME: node3}
-    volumes: ["data3:/var/lib/skald", "./config:/etc/skald:ro,z", "certificates:/certificates:ro"]
+    volumes: ["data3:/var/lib/skald", "backups:/var/backups/skald",
+              "./config:/etc/skald:ro,z", "certificates:/certificates:ro"]
 
   haproxy:
+    <<: *container
     image: haproxy:lts
     restart: unless-stopped
     ports: ["1883:1883"]
     volumes: ["./haproxy.cfg:/usr/local/etc/haproxy/haproxy.cfg:ro,z"]
-    read_only: true
-    cap_drop: [ALL]
-    security_opt: ["no-new-privileges:true"]
 
 volumes:
+  backups:
   certificates:
   data1:
   data2:

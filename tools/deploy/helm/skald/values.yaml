@@ -9,10 +9,12 @@ image:
 # 1, or 3 to 32. Change it by `helm upgrade`, which removes nodes before their pods end.
 replicas: 3
 
-# Further nodes behind the same Service, which serve clients, but have no vote and no volume.
+# Further nodes behind the same Service, which serve clients, but have no vote and no volume. A new one
+# gets only new connections until `skald ctl rebalance`. Their pods have the label skald/role=edge.
 edge:
   enabled: false
   replicas: 2           # without autoscaling; at most 64
+  # Needs the metrics server, and a realistic CPU request. Switching it on later briefly leaves one pod.
   autoscaling:          # the other keys are those of a HorizontalPodAutoscaler
     enabled: false
     minReplicas: 2
@@ -40,8 +42,11 @@ listeners:
   mqtt: {port: 1883}
   # mqtts: {port: 8883, protocol: tls, secret: mqtt-example-org}
 
-# The configuration file (docs/reference/configuration.md), written as YAML.
+# The configuration file (docs/reference/configuration.md), written as YAML. Unless you set them here,
+# auth.default_role is "none", admin.public_metrics is false, and backup.directory is set (see `backup`).
+# Nodes reload a change of user, role, tenant, queue, bridge or sink. Others restart the pods.
 config: {}
+  # role: [{name: device, rules: ["allow publish devices/%u/#"]}]
   # mqtt: {max_packet_size: 262144}
   # auth: {password_file: /etc/secrets/mqtt-users/passwords}
 
@@ -57,10 +62,22 @@ apiToken:
   existingSecret: ""    # with the key `token`; empty: the chart makes one, and keeps it
   sha256: ""            # of the token in existingSecret; `skald token` prints both
 
+# The token for Prometheus, with the role "read". The keys are those of apiToken.
+metricsToken:
+  existingSecret: ""
+  sha256: ""
+
 # One volume for each node. Kubernetes refuses later changes of these.
 storage:
   size: 10Gi
   className: ""         # empty: the default class
+
+# Each node backs up the whole cluster daily to a second volume, at /var/backups/skald, and keeps seven
+# files. It needs room for eight. config.backup changes the schedule, and `directory: ""` there ends it.
+# Kubernetes refuses later changes of these two.
+backup:
+  size: 20Gi            # empty: no second volume; the backups take room from the data, in /var/lib/skald/backups
+  className: ""
 
 # A new cluster waits for a backup, and begins with it.
 restore: false
@@ -73,6 +90,7 @@ service:
   loadBalancerSourceRanges: []
 
 # For MQTT over WebSocket. An Ingress carries only HTTP, so other listeners need `service`.
+# If a web application connects there, add its address to the listener's `origins`.
 ingress:
   enabled: false
   listener: ""          # one of `listeners`, with the protocol ws or wss

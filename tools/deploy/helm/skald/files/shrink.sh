@@ -11,7 +11,7 @@ pick() { echo "$1" | jq -r "$definitions $2"; }
 find_claims() {
   state="cannot list the claims"
   all=$(kubernetes GET "$claims?labelSelector=app.kubernetes.io/name=skald") &&
-    surplus=$(pick "$all" '.items[].metadata.name | select(surplus("data-"))')
+    surplus=$(pick "$all" '.items[].metadata.name | select(surplus("(?:data|backups)-"))')
 }
 
 # Succeeds when no surplus node is a member any more.

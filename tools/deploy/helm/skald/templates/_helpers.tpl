@@ -21,6 +21,11 @@
 {{ .Values.apiToken.existingSecret | default (print (include "skald.name" .) "-token") }}
 {{- end }}
 
+{{/* With --reuse-values, a release of an older chart has no `metricsToken`. */}}
+{{- define "skald.metricsSecret" -}}
+{{ (.Values.metricsToken).existingSecret | default (print (include "skald.name" .) "-metrics-token") }}
+{{- end }}
+
 {{/* With --reuse-values, a release of an older chart has no `serviceAccount`. */}}
 {{- define "skald.makesAccount" -}}
 {{ if dig "create" true (.Values.serviceAccount | default dict) }}yes{{ end }}

@@ -12,7 +12,7 @@ metadata:
   labels: {{- include "skald.podLabels" (list . $labels) | nindent 4 }}
   annotations:
     # Nodes reload the sections that are omitted here. Any other change restarts them one by one.
-    checksum/config: {{ list (omit .Values.config "user" "tenant" "queue" "bridge" "sink") .Values.listeners .Values.bind | toJson | sha256sum | quote }}
+    checksum/config: {{ list (omit .Values.config "user" "role" "tenant" "queue" "bridge" "sink") .Values.listeners .Values.bind | toJson | sha256sum | quote }}
     kubectl.kubernetes.io/default-container: skald
     {{- if .isEdge }}
     cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: data
@@ -76,6 +76,7 @@ spec:
           valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
         {{- if .isEdge }}
         - {name: SKALD_NODE__ROLE, value: edge}
+        - {name: SKALD_BACKUP__DIRECTORY, value: ""}  # its disk ends with the pod
         - {name: SKALD_CLUSTER__HOST, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
         {{- else }}
         - {name: SKALD_CLUSTER__HOST, value: "$(SKALD_NODE__NAME).{{ include "skald.domain" . }}"}
@@ -112,6 +113,9 @@ spec:
       resources: {{ toJson .Values.resources }}
       volumeMounts:
         - {name: data, mountPath: /var/lib/skald}
+        {{- if and (.Values.backup).size (not .isEdge) }}
+        - {name: backups, mountPath: /var/backups/skald}
+        {{- end }}
         - {name: config, mountPath: /etc/skald, readOnly: true}
         - {name: prepared, mountPath: /run/skald, readOnly: true}
         {{- range $index, $secret := $secrets }}

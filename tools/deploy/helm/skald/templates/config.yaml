@@ -1,18 +1,24 @@
-{{- /* The token is made here, because the configuration needs its hash. */}}
+{{- /* The tokens are made here, because the configuration needs their hashes. */}}
 {{- $name := include "skald.name" . }}
-{{- $hash := .Values.apiToken.sha256 }}
-{{- if .Values.apiToken.existingSecret }}
-{{- $_ := required "apiToken.existingSecret needs apiToken.sha256, the hash of its token" $hash }}
+{{- $tokens := (.Values.config.admin).tokens | default list }}
+{{- range list (dict "key" "apiToken" "suffix" "-token" "as" "helm operate")
+               (dict "key" "metricsToken" "suffix" "-metrics-token" "as" "helm-metrics read") }}
+{{- $given := get $.Values .key | default dict }}
+{{- $hash := $given.sha256 }}
+{{- if $given.existingSecret }}
+{{- $_ := required (printf "%s.existingSecret needs %s.sha256, the hash of its token" .key .key) $hash }}
 {{- else }}
-{{- $kept := lookup "v1" "Secret" .Release.Namespace (include "skald.tokenSecret" .) }}
+{{- $kept := lookup "v1" "Secret" $.Release.Namespace (print $name .suffix) }}
 {{- $token := dig "data" "token" "" $kept | b64dec | default (print "skald_" (randBytes 32 | sha256sum)) }}
 {{- $hash = sha256sum $token }}
 apiVersion: v1
 kind: Secret
-metadata: {{- include "skald.metadata" (list . "-token") | nindent 2 }}
+metadata: {{- include "skald.metadata" (list $ .suffix) | nindent 2 }}
 data:
   token: {{ b64enc $token }}
 ---
+{{- end }}
+{{- $tokens = append $tokens (print .as " " $hash) }}
 {{- end }}
 
 {{- /* A cluster is founded only when all seeds are blank, so one lost volume never founds a second. */}}
@@ -53,8 +59,20 @@ data:
 {{- end }}
 {{- if .Values.config.listener }}{{ fail "config.listener: use `listeners`" }}{{ end }}
 {{- /* With a password file, clients on loopback have to log in, too. A sidecar makes all look so. */}}
-{{- $config := mergeOverwrite (dict "auth" (dict "password_file" "/dev/null")) (deepCopy .Values.config) $own (dict "listener" $listeners) }}
-{{- $_ := set $config.admin "tokens" (append ($config.admin.tokens | default list) (print "helm operate " $hash)) }}
+{{- $defaults := dict
+  "auth" (dict "password_file" "/dev/null" "default_role" "none")
+  "admin" (dict "public_metrics" false)
+  "backup" (dict "directory" (empty (.Values.backup).size | ternary "/var/lib/skald/backups" "/var/backups/skald")) }}
+{{- $config := deepCopy .Values.config }}
+{{- range $section, $keys := $defaults }}
+  {{- $table := get $config $section | default dict }}
+  {{- range $key, $value := $keys }}
+    {{- if kindIs "invalid" (index $table $key) }}{{ $_ := set $table $key $value }}{{ end }}
+  {{- end }}
+  {{- $_ := set $config $section $table }}
+{{- end }}
+{{- $config = mergeOverwrite $config $own (dict "listener" $listeners) }}
+{{- $_ := set $config.admin "tokens" $tokens }}
 apiVersion: v1
 kind: Secret
 metadata: {{- include "skald.metadata" (list . "-config") | nindent 2 }}

@@ -12,6 +12,8 @@ spec:
     - port: admin
       scheme: https
       interval: {{ .Values.serviceMonitor.interval }}
+      authorization:
+        credentials: {name: {{ include "skald.metricsSecret" . }}, key: token}
       tlsConfig:
         serverName: node.skald
         ca:

@@ -20,7 +20,7 @@ rules:
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     verbs: [delete]
-    resourceNames: [{{ range . }}data-{{ $name }}-{{ . }}, {{ end }}]
+    resourceNames: [{{ range . }}data-{{ $name }}-{{ . }}, backups-{{ $name }}-{{ . }}, {{ end }}]
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

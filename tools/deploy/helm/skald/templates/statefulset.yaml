@@ -12,16 +12,23 @@ spec:
     matchLabels: {{- include "skald.selector" . | nindent 6 }}
   template: {{- include "skald.node" . | nindent 4 }}
   # Claims outlast their pods, so that `kubectl scale --replicas 0` loses nothing. Only the Job of
-  # shrink.yaml deletes some.
+  # shrink.yaml deletes some. With `whenScaled: Delete`, scaling to 0 would delete all data.
   volumeClaimTemplates:
+    {{- range $claim, $storage := dict "data" .Values.storage "backups" .Values.backup }}
+    {{- if ($storage).size }}
     - apiVersion: v1
       kind: PersistentVolumeClaim
       metadata:
-        name: data
+        name: {{ $claim }}
+        {{- if eq $claim "backups" }}
+        labels: {skald/volume: backups}
+        {{- end }}
       spec:
         accessModes: [ReadWriteOnce]
         volumeMode: Filesystem
-        {{- with .Values.storage.className }}
+        {{- with $storage.className }}
         storageClassName: {{ quote . }}
         {{- end }}
-        resources: {requests: {storage: {{ quote .Values.storage.size }}}}
+        resources: {requests: {storage: {{ quote $storage.size }}}}
+    {{- end }}
+    {{- end }}
