@@ -1,5 +1,7 @@
 #include "config/file.h"
 
+#include <unistd.h>
+
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -11,8 +13,10 @@ namespace skald::config {
 
 Result<ConfigFile> read_config_file(const std::string& path, std::size_t max_bytes) {
   const auto failed = [&path](int error) { return Error{path + ": " + std::strerror(error)}; };
-  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(std::fopen(path.c_str(), "rb"),
-                                                             &std::fclose);
+  // Opening /dev/stdin anew fails for a socket, and for another user's pipe, as in a container.
+  const std::unique_ptr<std::FILE, int (*)(std::FILE*)> file(
+      path == "/dev/stdin" ? fdopen(dup(STDIN_FILENO), "rb") : std::fopen(path.c_str(), "rb"),
+      &std::fclose);
   if (!file) return failed(errno);
   ConfigFile read{path, {}};
   errno = 0;

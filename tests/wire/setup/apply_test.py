@@ -3,12 +3,13 @@ import concurrent.futures
 import select
 import signal
 import socket
+import subprocess
 import tomllib
 
 from tests.mqtt.sink.real.targets import PASSWORD, Http, Postgresql
-from tests.wire.harness import OWN, main, memory, slow
+from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.setup.site import SetUpSite, table
-from tools.testbed import check, equal, run, until
+from tools.testbed import Node, check, ctl, equal, run, until
 
 SECRET = "hush-hush"
 PATH = f"/{SECRET}"
@@ -181,6 +182,17 @@ def test_a_role_is_not_deleted_if_a_user_gets_it_during_the_trial():
             check(added[0] != 0 or deletion.result()[0] != 0, "both commands have succeeded")
         finally:
             still.process.send_signal(signal.SIGCONT)
+
+
+@OWN
+def test_a_set_up_is_read_from_a_standard_input_that_cannot_be_opened_anew():
+    ours, theirs = socket.socketpair()
+    with folder() as data, Node(1, {"node.data_dir": data}), theirs:
+        with ours:
+            ours.sendall(table("queue", name="jobs", filter="jobs").encode())
+        subprocess.run([Node.program, "ctl", "--data", data, "apply", "-"], stdin=theirs,
+                       capture_output=True, check=True)
+        check("jobs" in ctl(data, "queues"), "the queue is declared")
 
 
 if __name__ == "__main__":
