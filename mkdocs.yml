@@ -131,6 +131,7 @@ nav:
           - repository/CONTRIBUTING.md
           - internals/development.md
           - internals/releases.md
+          - internals/containers.md
           - internals/proof.md
           - internals/results.md
           - internals/benchmarks.md
