@@ -343,7 +343,7 @@ ApiHandler::Reply ApiHandler::take_with(config::ApiToken token, const Request& r
   if (token.role == config::Role::publish && !is_within_topics(token, *question))
     return now(forbidden(token, "may not publish to this topic"));
   if (sends && !admin::confine_to_topics(*question, token.topics))
-    return now(forbidden(token, "may not use this topic or response topic"));
+    return now(forbidden(token, "may not use this topic, response topic or correlation data"));
   if (auto* diff = question->get_if<admin::DiffSetUp>())
     diff->compares_secrets = config::includes(token.role, config::Role::operate);
   return {{}, std::move(*question), operation, std::move(token)};

@@ -3,7 +3,7 @@ import {ask, askNodes, mayOperate, mayWatch} from "./api.js";
 import {banButton} from "./bans.js";
 import {endSessions} from "./cleaning.js";
 import {el, empty, facts, notice, table, to} from "./dom.js";
-import {kBatch, paged, sorted} from "./order.js";
+import {kSmallBatch, paged, sorted} from "./order.js";
 import {payload} from "./payload.js";
 import {confirmed} from "./plan.js";
 import {receipts} from "./receipts.js";
@@ -11,7 +11,6 @@ import {countsText, reasonText, story} from "./story.js";
 import {clientName, count, duration, kOwnIds, nodeName, ownName, plural, size, time, withRemoteText} from "./words.js";
 
 const kNever = 4294967295;  // ClientInfo::expires_s
-const kAtOnce = 250;  // among 100,000 clients, a node may not find a whole batch in time
 const kTraceLines = 200;
 const kSoonS = 30 * 86400;  // for the end of a certificate
 
@@ -35,16 +34,7 @@ export function missing(scope, status) {
   return notice(`Without ${scope.silent.map((id) => nodeName(status, id)).join(", ")}: no answer in time.`, "warn");
 }
 
-/** One batch, in the form of an answer to `clients`. */
-export async function askClients(parameters, signal) {
-  const clients = [];
-  for (let after = {}; ;) {
-    const answer = await ask("clients", {...parameters, ...after, limit: kAtOnce}, signal);
-    clients.push(...answer.clients);
-    if (!answer.more || parameters.sort || answer.scope.silent.length || clients.length >= kBatch) return {...answer, clients};
-    after = {after_tenant: clients.at(-1).name.tenant, after_id: clients.at(-1).name.id};
-  }
-}
+export const askClients = (parameters, signal) => ask("clients", {...parameters, limit: kSmallBatch}, signal);
 
 /** On a phone, each client takes one line. */
 export function clientTable(rows, status) {

@@ -4,7 +4,7 @@ import {missing, topicLink} from "./clients.js";
 import {docsLink} from "./docs.js";
 import {el, notice, table, to, update} from "./dom.js";
 import {meter, repeat} from "./manage.js";
-import {kBatch, paged, sorted} from "./order.js";
+import {kPage, kSmallBatch, paged, sorted} from "./order.js";
 import {clientName, count, counted, duration, kOwnIds, sentence, size, time, withRemoteText} from "./words.js";
 
 const kEveryMs = 2000;
@@ -133,7 +133,7 @@ export function show(page, {kind: only, after, after_tenant, from}, signal) {
   repeat(kEveryMs, signal, above, async () => {
     asks.next();
     const silent = new Set();
-    await Promise.all(kinds.map((kind, i) => kKinds[kind].read(asks, {after, after_tenant, limit: kBatch}).then(({rows: all, more, last, scope}) => {
+    await Promise.all(kinds.map((kind, i) => kKinds[kind].read(asks, {after, after_tenant, limit: only ? kSmallBatch : kPage}).then(({rows: all, more, last, scope}) => {
       for (const node of scope.silent) silent.add(node);
       const [rows, pages] = only ? paged(sorted(all), {noun: kind, from, next: more && {after_tenant: last?.tenant, after: last?.name},
         isLater: after, link: (next) => to("flows", {kind, after, after_tenant, ...next})}) :

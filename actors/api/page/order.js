@@ -4,7 +4,8 @@ import {el} from "./dom.js";
 import {count, plural} from "./words.js";
 
 export const kBatch = 1000;  // the most rows of an answer
-const kPage = 50;
+export const kSmallBatch = 250;  // for lists that cost the node much, or are asked for again and again
+export const kPage = 50;
 
 export const natural = new Intl.Collator("en", {numeric: true}).compare;
 

@@ -12,6 +12,10 @@ namespace skald::admin {
 
 namespace {
 
+/// A node refuses a packet with more, also in a bridge. Each property takes 5 bytes beside its texts.
+constexpr std::size_t kPropertyTextBytes =
+    codec::kUserPropertyBytesMax - 5 * codec::kUserPropertiesMax;
+
 bool is_property_text(std::string_view text) {
   return text.size() <= UINT16_MAX && codec::is_mqtt_string(text);
 }
@@ -59,7 +63,8 @@ Parameters Message::parameters() {
        .word = "--correlation-data",
        .help = "for the receiver to repeat in its answer; `send` refuses it with a response topic",
        .is_secret = true},
-      {"user_properties", list_up_to(&user_properties, codec::kUserPropertiesMax, kDataBytes),
+      {"user_properties",
+       list_up_to(&user_properties, codec::kUserPropertiesMax, kPropertyTextBytes),
        "--user-property", "names and values, in order"}};
 }
 

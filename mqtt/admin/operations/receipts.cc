@@ -275,6 +275,8 @@ bool confine_to_topics(Question& question, const std::vector<std::string>& topic
     if (one == nullptr) return false;
     one->topics = topics;
     if constexpr (std::is_base_of_v<DirectMessage, Q>) {
+      // The device would repeat it, and so could answer a command that lies beyond these topics.
+      if (!one->correlation_data.empty() && std::ranges::count(topics, "#") == 0) return false;
       return inbox::is_within(topics, one->topic, one->response_topic);
     }
     return true;

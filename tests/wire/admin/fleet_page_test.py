@@ -108,18 +108,18 @@ def test_fifty_clients_fit_a_phone_and_numbers_sort_by_value():
 @OWN
 def test_lists_beyond_one_answer_say_so():
     with Served() as broker, Chromium() as page:
-        for name in [*numbered("a-x", *range(1010)), "x"]:
+        for name in [*numbered("a-x", *range(260)), "x"]:
             broker.client(name, 4, clean=False).close()
         log_in(page, broker, broker.token)
         search(page, "x")
         equal(names(page, "Clients")[:3], ["x", "a-x0", "a-x1"])
-        shows(page, ".found", "5 of more than 1,000", "The results are cut")
+        shows(page, ".found", "5 of more than 250", "The results are cut")
         click(page, ".found button", "Show more")
-        shows(page, ".found", "105 of more than 1,000")
-        page.run("location.hash = '#/clients?from=950'")
-        shows(page, ".pages", "951 to 1,000 of a batch", "each batch is sorted by itself")
+        shows(page, ".found", "105 of more than 250")
+        page.run("location.hash = '#/clients?from=200'")
+        shows(page, ".pages", "201 to 250 of a batch", "each batch is sorted by itself")
         click(page, ".pages a", "Next batch")
-        lists(page, "Clients", [*numbered("a-x", *range(990, 1000)), "x"])
+        lists(page, "Clients", [*numbered("a-x", *range(90, 100)), "x"])
         equal(page.complaints(), [], "errors of the page")
 
 
