@@ -3,7 +3,7 @@ import {ask, askNodes, mayWatch, ownTenant} from "./api.js";
 import {askClients, clientTable, listed, missing} from "./clients.js";
 import {el, empty, notice, table, to} from "./dom.js";
 import {flowLink, kKinds, sharedAsks, visibleKinds} from "./flows.js";
-import {kBatch, sorted} from "./order.js";
+import {kBatch, kSmallBatch, sorted} from "./order.js";
 import {payload} from "./payload.js";
 import {clientName, count, time} from "./words.js";
 
@@ -63,7 +63,7 @@ function results({hits, draw, isCut, scopes, notes = []}, text, status, nothing)
   const fill = (most) => box.replaceChildren(el("div",
     missing({silent: [...new Set(scopes.flatMap((one) => one.silent))]}, status),
     all.length ? draw(all.slice(0, most), status) : empty(nothing),
-    (all.length > most || isCut) && el("p.count", `${count(Math.min(most, all.length))} of ${isCut ? "more than " : ""}${count(Math.min(all.length, isCut ? kBatch : Infinity))}. `,
+    (all.length > most || isCut) && el("p.count", `${count(Math.min(most, all.length))} of ${isCut ? "more than " : ""}${count([kBatch, kSmallBatch].find((size) => isCut && size <= all.length) ?? all.length)}. `,
       isCut && "The results are cut; type more of the name. ",
       all.length > most && el("button.link", {type: "button", onclick: () => fill(most + kMore)}, "Show more")),
     notes.map((one) => el("p.count", one))));
