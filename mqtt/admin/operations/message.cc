@@ -12,7 +12,7 @@ namespace skald::admin {
 
 namespace {
 
-/// A node refuses a packet with more, also in a bridge. Each property takes 5 bytes beside its texts.
+/// A node refuses a packet with more, also in a bridge. A property takes 5 bytes beside its texts.
 constexpr std::size_t kPropertyTextBytes =
     codec::kUserPropertyBytesMax - 5 * codec::kUserPropertiesMax;
 
