@@ -20,7 +20,7 @@ from tests.wire.admin.api_site import Site
 from tests.wire.auth.databases import Sqlite, recipe
 from tests.wire.certificates import Authority
 from tests.wire.clocks import wrong_clock
-from tests.wire.cluster.snapshots import counter_of, kill_all, roll_back, snapshot
+from tests.wire.cluster.snapshots import counter_of, reset_all, roll_back, snapshot
 from tests.wire.harness import folder
 from tools.testbed import (Client, Cluster, Configured, Node, WireError, check, ctl, elapse, equal,
                            free_ports, run, until)
@@ -148,18 +148,7 @@ def scene_of_one_snapshot():
 def scene_of_two_older_snapshots():
     with Site(3) as site:
         witness = Witness(site.data(0))
-        kill_all(site)
-        for index in (0, 1):
-            snapshot(site, index)
-        site.start_all()
-        site.ctl("role", "set", "newest", "allow publish x")
-        site.stop()
-        os.remove(site.data(2) + "/COUNTERS")
-        for index in (0, 1):
-            roll_back(site, index)
-            pathlib.Path(site.data(index), "COUNTERS").unlink(missing_ok=True)
-            site.start(index)
-        site.wait()
+        reset_all(site, without_counters=(0, 1, 2))
         site.start(2)
         witness.sees(directory_ahead="node3: .*which its leader lacks")
         site.kill(2)

@@ -4,19 +4,10 @@ import shutil
 import sys
 
 from tests.wire.cluster.helpers import recover, wait_for_inbox_voters
-from tests.wire.cluster.snapshots import counter_of, kill_all, roll_back, snapshot
+from tests.wire.cluster.snapshots import (counter_of, kill_all, reset_all, retain, retained,
+                                          roll_back, snapshot)
 from tests.wire.harness import OWN, main, memory, slow
 from tools.testbed import READY, Cluster, Node, check, ctl, equal, output, run, until
-from tools.testbed.packets import puback, publish
-
-
-def retain(node, payload):
-    node.client(version=4).exchange(publish("state", payload, 1, 1, retain=True, version=4),
-                                    puback(1))
-
-
-def retained(node):
-    return node.subscriber(("state", 1)).next().payload
 
 
 def problem(cluster, index, kind):
@@ -101,38 +92,6 @@ def test_counters_outlive_all_nodes_unless_an_operator_deletes_them():
         for index in range(3):
             os.remove(os.path.join(cluster.data(index), "COUNTERS"))
         cluster.start_all()
-
-
-def reset_all(cluster, without_counters):
-    """Only the third node has `newest`. The others start, and take `later`."""
-    retain(cluster.nodes[2], b"old")
-    until(lambda: counter_of(cluster, 2, at=0) >= 2, "it has counted")
-    kill_all(cluster)
-    for index in (0, 1):
-        snapshot(cluster, index)
-    cluster.start_all()
-    # The others use its terms again in their first starts. Its log must reach beyond the entries of
-    # those, or the two logs end alike, which is gap 147.
-    for _ in range(100):
-        retain(cluster.nodes[2], b"newest")
-    cluster.stop()
-    for index in (0, 1):
-        roll_back(cluster, index)
-    for index in without_counters:
-        os.remove(os.path.join(cluster.data(index), "COUNTERS"))
-    # Each start raises their terms. If the third node had a higher one from a split vote, it would
-    # win an election, and all three would be ahead of each other.
-    for start in range(3):
-        for index in (0, 1):
-            if start:
-                cluster.kill(index)
-        for index in (0, 1):
-            cluster.start(index)
-        cluster.wait()
-        # A node serves before all ranges have had their election.
-        equal(retained(cluster.nodes[0]), b"old", "the retained message")
-    for _ in range(20):
-        retain(cluster.nodes[0], b"later")
 
 
 def start_the_newest_last(cluster):
