@@ -1,6 +1,7 @@
 """Clones of all nodes have run apart, for a rehearsal. Then one starts with the original seeds."""
 import dataclasses
 import os
+import re
 import shutil
 import sys
 
@@ -53,8 +54,8 @@ def stray(cluster, data):
         for index, node in enumerate(cluster.nodes[:2]):
             until(lambda: node.logged(f":{port}.*have run apart") or not node.alive(), "they meet")
             check(node.alive(), f"node{index + 1} has ended: {node.log[-1]}")
-            until(lambda: f":{port}) refuse each other" in problems(cluster, index), "a problem")
-            check(f"node{index + 1} (" in problems(cluster, index), "it names both")
+            both = rf"node{index + 1} \([^)]*\) and node3 \([^)]*:{port}\) refuse each other"
+            until(lambda: re.search(both, problems(cluster, index)), "a problem names both")
 
 
 def problems(cluster, index):
