@@ -37,13 +37,13 @@ LEFT_OUT = ("LOCK", "LOG", "BALLAST", "step", "wall.so", "token.key")
 LISTS = ("users", "roles", "tenants", "tokens", "bans")
 
 
-def configured(count):
+def configured(count, has_level_4=True):
     """So many nodes that do not run yet. One is in no cluster."""
     cluster = with_defaults(count)
     preamble = "".join(user(name) for name in (*ACCOUNTS, "watched/eve", "busy/bob"))
     preamble += '[tenant.watched]\npresence = "state"\n[tenant.busy]\npresence = "events"\n'
     for config in cluster.configs:
-        config.write(preamble=preamble + level_4.configuration(config.data),
+        config.write(preamble=preamble + level_4.configuration(config.data) * has_level_4,
                      seeds=config.seeds if count > 1 else None)
     return cluster
 
