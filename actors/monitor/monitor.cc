@@ -149,6 +149,7 @@ void Monitor::tick() {
   if (http_) drop_overdue_questions();
   watch();
   ++round_;
+  metrics_.reset();
   const admin::Statistics::Wanted wanted = statistics_.begin_round();
   for (const std::uint16_t loop : wanted.loops) send(node_.loop_actors[loop], wanted.what);
   for (const StoreKind kind : wanted.stores)
@@ -399,11 +400,10 @@ http::Response Monitor::metrics_or_health(std::string_view path) {
   }
   // Cache the metrics text until the next round of stats or a change in readiness, so that frequent
   // scrapes stay cheap.
-  if (!metrics_ || metrics_round_ != round_ || why.empty() != metrics_ready_) {
+  if (!metrics_ || why.empty() != metrics_ready_) {
     metrics_ = std::make_shared<const std::string>(
         metrics_text(node_, statistics_.summary(), statistics_.stores(), events_.counts(),
                      own_stats(why.empty())));
-    metrics_round_ = round_;
     metrics_ready_ = why.empty();
   }
   return {.text = metrics_};

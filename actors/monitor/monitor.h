@@ -141,8 +141,7 @@ class Monitor final : public Pinned {
   admin::NodeReadings readings_{view_};
   admin::Statistics statistics_{view_};
   std::vector<bool> failing_;  // for each store, whether its disk was failing at the last report
-  std::shared_ptr<const std::string> metrics_;  // cached metrics text, built in metrics_round_
-  std::uint64_t metrics_round_ = 0;
+  std::shared_ptr<const std::string> metrics_;  // of this round; 5 MiB with 1,000 tenants
   bool metrics_ready_ = false;
   EventLog events_;
   const std::shared_ptr<Sys> sys_ = std::make_shared<Sys>();

@@ -327,6 +327,13 @@ Part LoopQueries::part(const FindUsersInUse& question, const std::string& resume
 
 template <>
 Part LoopQueries::part(const ForgetClients& command, const std::string& resume) {
+  if (command.is_purge()) {
+    const auto is_purged = [&command](std::string_view tenant) { return tenant == command.tenant; };
+    broker_.stories()->forget(is_purged);
+    broker_.traffic().forget(is_purged);
+    broker_.rights().denials().forget(is_purged);
+    return {Done{}, {}};
+  }
   const stores::ErasureMatch match(command.tenant,
                                    {command.clients, command.user, command.filters});
   std::string next = each(resume, [&](broker::Connection& connection) {

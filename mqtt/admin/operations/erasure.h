@@ -105,6 +105,10 @@ struct ForgetClients {
   std::vector<std::string> filters{};
   bool is_by_tenant = false;
 
+  /// `tenant purge` names nobody, and means the stories, samples and denials of all its clients.
+  bool is_purge() const {
+    return clients.empty() && user.empty() && filters.empty() && !is_by_tenant;
+  }
   Parameters parameters() {
     return {{"tenant", as_name(&tenant)},
             {"clients", derived_list(&clients)},
