@@ -5,8 +5,8 @@
 // incarnation or a publisher's sequence number; both grow with time.
 //
 // A node's command can be only seconds late, because ranges reject commands from an ended liveness
-// epoch. So the tombstones of routes expire. Those of retained messages do not, because a client
-// can resend a publish after any time.
+// epoch. So the tombstones of routes expire, except for streams. Those of retained messages do not,
+// because a client can resend a publish after any time.
 //
 // There are at most kMax tombstones, whose keys take at most kBytesMax bytes in total. Beyond that,
 // the oldest tombstone is forgotten, and a command that it would have blocked takes effect.

@@ -33,6 +33,14 @@ bool is_valid(const QueueReceiver& queue) {
 
 bool is_valid(const NodeReceiver& node) { return is_valid(node.epoch); }
 
+/// A stream's route is added when all its partitions have answered, which can take any time.
+std::uint64_t tombstone_end(const range::ApplyContext& context, const Route& route) {
+  if (context.level < 4) return 0;
+  const auto* queue = std::get_if<QueueReceiver>(&route.receiver);
+  if (queue != nullptr && queue->is_stream()) return UINT64_MAX;
+  return context.stamp_us / 1000 + mqtt::Tombstones::kKeepMs;
+}
+
 bool is_valid(const Route& route) {
   return route.tenant.size() <= kMaxTenantBytes &&
          topic::check_plain_filter(route.filter) == topic::Refusal::none &&
@@ -86,11 +94,8 @@ RouteResult StateMachine::change_route(const range::ApplyContext& context,
   const std::uint64_t number = incarnation_of(route.receiver);
   if (present && incarnation_of(*present) > number) return RouteResult::newer_present;
   if (change.kind == RouteChange::Kind::remove) {
-    if (change.leaves_tombstone) {
-      const std::uint64_t until_ms = context.stamp_us / 1000 + mqtt::Tombstones::kKeepMs;
-      tombstones_.add(tombstone_prefix() + key, number, boundary_,
-                      context.level >= 4 ? until_ms : 0);
-    }
+    if (change.leaves_tombstone)
+      tombstones_.add(tombstone_prefix() + key, number, boundary_, tombstone_end(context, route));
     if (!present) return RouteResult::unchanged;
     table_.remove(route, key);
     writes.push_back({range::Write::Kind::erase, std::move(key), {}});
