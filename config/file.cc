@@ -18,6 +18,7 @@ Result<ConfigFile> read_config_file(const std::string& path, std::size_t max_byt
       path == "/dev/stdin" ? fdopen(dup(STDIN_FILENO), "rb") : std::fopen(path.c_str(), "rb"),
       &std::fclose);
   if (!file) return failed(errno);
+  std::rewind(file.get());  // dup() shares the position with an earlier read
   ConfigFile read{path, {}};
   errno = 0;
   char piece[16 * 1024];

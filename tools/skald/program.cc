@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -60,6 +61,8 @@ struct NodeArguments {
   bool trusts_clock = false;
   bool check = false;
   bool print_config = false;
+  /// The text of `config` if that is a pipe, which a reload would find empty, and so without users.
+  std::optional<skald::config::ConfigFile> piped;
 };
 
 void add_node_command(CLI::App& app, NodeArguments& arguments) {
@@ -93,11 +96,14 @@ std::vector<std::pair<std::string, std::string>> environment() {
   return all;
 }
 
-skald::Result<skald::config::Loaded> load(const NodeArguments& arguments) {
+skald::Result<skald::config::Loaded> load(NodeArguments& arguments) {
   skald::config::LoadRequest request;
   if (arguments.config) {
-    auto file = skald::config::read_config_file(*arguments.config);
+    auto file =
+        arguments.piped ? *arguments.piped : skald::config::read_config_file(*arguments.config);
     if (!file) return file.error();
+    if (std::error_code ignored; std::filesystem::is_other(*arguments.config, ignored))
+      arguments.piped = *file;
     request.file = std::move(*file);
   }
   request.environment = environment();
@@ -206,7 +212,7 @@ void warn_of_sinks(const skald::config::Options& options) {
   }
 }
 
-int run_node(const NodeArguments& arguments) {
+int run_node(NodeArguments arguments) {
   skald::actors::WatchedFiles files(arguments.config.value_or(""));
   const auto loaded = load(arguments);
   if (!loaded) {

@@ -196,6 +196,19 @@ def test_reload_names_what_needs_a_restart():
         check(not broker.logged(re.escape(hashed())), "a secret")
 
 
+@OWN
+def test_reload_keeps_the_users_of_a_standard_input():
+    with folder() as place:
+        with open(f"{place}/toml", "w", encoding="utf-8") as file:
+            file.write(f"[[user]]\nname = 'a'\npassword = '{hashed()}'\n")
+        for script in ('exec "$@" < "$0"', 'exec "$@" < <(cat "$0")'):
+            with Node(1, arguments=("--port", "0", "--config", "/dev/stdin"),
+                      wrapper=("bash", "-c", script, f"{place}/toml")) as broker:
+                broker.process.send_signal(signal.SIGHUP)
+                broker.wait_for_log(r"reload: \d+ users")
+                check(broker.logged("reload: 1 users"), script)
+
+
 # -- stats
 
 @OWN
