@@ -26,7 +26,8 @@ std::vector<RecoverRange> copies_to_go_on(const std::vector<RangeInfo>& lost,
     const CopyInfo& most = *std::ranges::max_element(here, {}, progress);
     chosen.push_back({range.store, range.id, most.node});
   }
-  std::ranges::stable_partition(chosen, [](const auto& one) { return one.store != "dist"; });
+  std::stable_partition(chosen.begin(), chosen.end(),
+                        [](const auto& one) { return one.store != "dist"; });
   return chosen;
 }
 
