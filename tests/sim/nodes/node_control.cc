@@ -334,7 +334,7 @@ void MqttNode::Control::carry_out() {
   };
   if (!ready.steering.empty()) node_.time_.steer(node_.monotonic_us(), ready.steering, 1);
   for (const auto& [to, frame] : ready.clock_frames) {
-    send_to_cluster(to, true, [from = node_.id_, frame](cluster::Cluster& other) {
+    send_to_cluster(to, true, [from = node_.id_, frame = frame](cluster::Cluster& other) {
       SKALD_ASSERT(other.clocks().hear(from, frame));
     });
   }
