@@ -6,6 +6,7 @@
 #include <string>
 
 #include "config/base/random.h"
+#include "config/base/release.h"
 #include "mqtt/dist/codec.h"
 #include "mqtt/inbox/codec.h"
 #include "mqtt/inbox/peer_messages.h"
@@ -106,8 +107,9 @@ void write_stream(const std::filesystem::path& root) {
   Corpus corpus(root, "stream");
   for (const char* text : {"$stream/s", "$replay/s/24h/s/+/a", "$replay/s/2026-01-31T12:00:00Z/#"})
     corpus.add(text);
-  corpus.add(stream::kFormat.encode(kNoLevel, stream::Fetch{1, "s/1", {}, 500}));
-  corpus.add(stream::kFormat.encode(kNoLevel, stream::Fetched{stream::Fetched::Result::done}));
+  corpus.add(stream::kFormat.encode(kRelease.level, stream::Fetch{1, "s/1", {}, 500}));
+  corpus.add(
+      stream::kFormat.encode(kRelease.level, stream::Fetched{stream::Fetched::Result::done}));
 }
 
 void write_rights(const std::filesystem::path& root) {
