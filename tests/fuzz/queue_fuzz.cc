@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "config/base/release.h"
 #include "mqtt/dist/codec.h"
 #include "mqtt/inbox/codec.h"
 #include "mqtt/inbox/peer_messages.h"
@@ -52,8 +53,11 @@ void apply_all(Reader reader) {
 template <class... T>
 void decode_as_each(std::string_view bytes) {
   const auto check = [bytes](auto value) {
-    if (decode(bytes, value) && encoded(value, 1) != bytes && encoded(value, 2) != bytes)
-      fuzz::fault("a value has two encodings at one level");
+    if (!decode(bytes, value)) return;
+    for (std::uint32_t level = 1; level <= kRelease.level; ++level) {
+      if (encoded(value, level) == bytes) return;
+    }
+    fuzz::fault("a value has two encodings at one level");
   };
   (check(T{}), ...);
 }
