@@ -148,7 +148,6 @@ void Monitor::tick() {
   if (live_) live_->tick();
   if (http_) drop_overdue_questions();
   watch();
-  ++round_;
   metrics_.reset();
   const admin::Statistics::Wanted wanted = statistics_.begin_round();
   for (const std::uint16_t loop : wanted.loops) send(node_.loop_actors[loop], wanted.what);

@@ -137,7 +137,6 @@ class Monitor final : public Pinned {
   api::Turns receipt_turns_{kPublishesMax};
   std::uint64_t busy_ = 0;  // API requests that have waited in vain
   std::optional<Ticker> ticker_;
-  std::uint64_t round_ = 0;
   admin::NodeReadings readings_{view_};
   admin::Statistics statistics_{view_};
   std::vector<bool> failing_;  // for each store, whether its disk was failing at the last report
