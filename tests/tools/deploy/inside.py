@@ -19,10 +19,11 @@ class Inside:
     def scheduled_backup(self):
         """Moves the daily backup to now, waits for that of this node, and returns its name."""
         def own():
+            """Empty in the first second of a node, before it has looked at its backups."""
             answer = self.ctl("backups")
-            return next(one for one in answer["backups"] if one["node"] == answer["scope"]["asked"])
+            return {one["node"]: one for one in answer["backups"]}.get(answer["scope"]["asked"], {})
         began_s = time.time()
-        until(lambda: own()["state"] == "ok" or elapse(1), "the first backup", 180)
+        until(lambda: own().get("state") == "ok" or elapse(1), "the first backup", 180)
         due = time.gmtime(max(began_s, own()["last_ms"] / 1000 + 60))
         self.run("sh", "-c", time.strftime("echo 'backup.at = \"%H:%M\"' | skald ctl apply -", due))
         until(lambda: own()["last_ms"] >= int(began_s) * 1000 or elapse(1), "a new backup", 240)

@@ -61,15 +61,17 @@ def test_a_paused_publisher_gets_messages():
 @memory(64)
 def test_one_write_to_stalled_readers_stays_within_the_share():
     """The node reads many messages at once, which a node of the simulator never does."""
-    budget, count = 16 << 20, 200
+    budget, count, readers = 16 << 20, 200, 300
     with Seen(loops=1, env={"node.queue_memory_bytes": budget}) as broker:
-        for number in range(300):
+        for number in range(readers):
             stalled = broker.socket(receive_buffer=2048)
             stalled.ask(connect(f"stalled{number}"))
             stalled.subscribe(("burst", 0))
         broker.client("sender").send(*[publish("burst", bytes(1500))] * count)
-        until(lambda: broker.metric('skald_received_bytes_total{tenant="default"}') >= 1500 * count,
-              "all has come")
+        # The node counts the bytes that it has read before it routes their messages.
+        fates = ("skald_publishes_sent_total", "skald_deliveries_queued_total",
+                 "skald_messages_dropped_total")
+        until(lambda: sum(broker.samples(fates)) >= readers * count, "all is routed")
         held = broker.metric('skald_budget_held{budget="delivery_memory",tenant="default"}')
         check(0 < held <= 0.8 * budget, f"the tenant holds {held} of {budget} bytes")
 
