@@ -62,13 +62,16 @@ void decode_as_each(std::string_view bytes) {
   (check(T{}), ...);
 }
 
-/// False if `bytes` can be read, but not after they are written again: at level 2, and at level 1
-/// unless their version byte says that they need more.
+/// False if `bytes` can be read, but not after they are written again: at each level from 2 on, and
+/// at level 1 unless their version byte says that they need more.
 bool comes_back(std::string_view bytes, auto read, auto write) {
   const auto value = read(bytes);
   if (!value) return true;
+  for (std::uint32_t level = 2; level <= kRelease.level; ++level) {
+    if (!read(write(*value, level))) return false;
+  }
   const std::string old = write(*value, 1);
-  return read(write(*value, 2)) && (old.front() != bytes.front() || read(old));
+  return old.front() != bytes.front() || read(old);
 }
 
 void decode_all(std::string_view bytes) {
