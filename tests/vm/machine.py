@@ -24,6 +24,12 @@ until grep -q {text} /run/printed; do kill -0 $! || ! cat /run/printed || exit; 
 kill -INT -- -$!; wait $! || [ $? = 130 ]"""
 
 
+def has_kvm():
+    """Some virtual machines have a /dev/kvm without the CPU's help, which boots no usual kernel."""
+    with open("/proc/cpuinfo") as about:
+        return os.access("/dev/kvm", os.W_OK) and re.search(r"\b(vmx|svm)\b", about.read())
+
+
 class Machine:
     """It begins with a fresh copy of the system. The journals of all boots go to NAME.log."""
 
@@ -46,7 +52,6 @@ class Machine:
             self.data.unlink()
 
     def boot(self):
-        has_kvm = os.access("/dev/kvm", os.W_OK)
         # The host never crashes here, so it need not pass the guest's syncs on to its own disk.
         disks = [self.system, f"{FILES},readonly=on", *filter(None, [self.data])]
         drives = [word for disk in disks
@@ -56,7 +61,7 @@ class Machine:
                 f"{folder}/shell", family=socket.AF_UNIX) as listener:
             self.qemu = Server([
                 "qemu-system-x86_64", "-nodefaults", "-display", "none", "-no-reboot", "-m", "2G",
-                *(["-accel", "kvm", "-cpu", "host"] if has_kvm else EMULATION),
+                *(["-accel", "kvm", "-cpu", "host"] if has_kvm() else EMULATION),
                 "-kernel", GUEST / "vmlinuz", "-initrd", GUEST / "boot/initrd", "-append", KERNEL,
                 *drives, "-serial", "stdio", "-chardev", f"socket,id=shell,path={folder}/shell",
                 "-device", "virtio-serial", "-device", "virtserialport,chardev=shell",
