@@ -82,6 +82,15 @@ bool leads_out(LoopState& loop, const Connection& client, const inbox::SessionSt
   });
 }
 
+/// See Attaching::former_up_to. A deletion in the future is in doubt, and so erases nothing.
+inbox::Incarnation former_up_to(LoopState& loop, const Connection& client) {
+  if (client.session().clean_start()) return 0;
+  const auth::Identity& who = *client.identity();
+  const auto user = loop.authority.directory().stored_user(who.tenant, who.user);
+  if (!user || user->deleted_ms > loop.now_ms) return 0;
+  return user->deleted_ms * 1000 << inbox::kIncarnationBits;
+}
+
 /// Formats in hex to keep assigned client ids short: small devices have small CONNACK buffers.
 std::string short_text(std::uint64_t number) {
   char text[16];
@@ -111,7 +120,8 @@ void Attachments::attach(Connection& connection) {
                                .arrival = inbox::Arrival(loop_.now_ms),
                                .since_ms = loop_.now_ms,
                                .writes = EarlierWrites(loop_.node, loop_.now_ms),
-                               .not_after = (loop_.now_ms + 1) * 1000 << inbox::kIncarnationBits});
+                               .not_after = (loop_.now_ms + 1) * 1000 << inbox::kIncarnationBits,
+                               .former_up_to = former_up_to(loop_, connection)});
   deadlines_.emplace_back(loop_.now_ms + inbox::Arrival::kTimeoutMs, id);
   const bool needs_no_range = loop_.node.is_alone() && !session.connect_packet().will &&
                               !has_presence(connection) &&
@@ -162,6 +172,11 @@ void Attachments::submit(Connection& connection, std::optional<RangeId> admitted
     attach.not_after = attaching.not_after;
   attach.yields = attaching.arrival.yields() && SKALD_GUARD(Guard::kTakeoverWaits);
   attach.clean_start = session.clean_start();
+  // This replaces a former user's session. A newer one stays, and the answer is Result::late.
+  if (attaching.former_up_to != 0) {
+    attach.clean_start = true;
+    attach.not_after = attaching.former_up_to;
+  }
   if (!session.mount_point().empty())
     attach.mount = inbox::name_hash({}, session.mount_point()) | 1;
   attach.expiry_s = session.requested_expiry_s(session.limits());
@@ -283,6 +298,7 @@ void Attachments::refuse(const AttachWait& wait, Connection& connection,
                          const inbox::OperationResult& result) {
   const std::string& tenant = wait.name.tenant;
   if (result.result == inbox::Result::late) {
+    if (std::exchange(attaching_.at(wait.session).former_up_to, 0) != 0) return submit(connection);
     if (connection.has_left() && !connection.has_input()) return connection.overtaken();
     attaching_.at(wait.session).not_after = result.incarnation;
     return submit(connection);

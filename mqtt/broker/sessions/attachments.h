@@ -80,6 +80,9 @@ class Attachments {
     // The Attach is refused if the session's incarnation is greater than this
     // (inbox::Attach::not_after).
     inbox::Incarnation not_after = 0;
+    // A session up to this incarnation belongs to a deleted user of the same name, and must not be
+    // resumed. 0 if there was no such user, or once the session is known to be newer.
+    inbox::Incarnation former_up_to = 0;
     bool evicted = false;  // taken over by a newer connection: close after CONNACK
     std::string rival{};   // the address of the displaced connection
     // The liveness epoch of the node on which the session's previous connection runs.
