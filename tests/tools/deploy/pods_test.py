@@ -459,7 +459,8 @@ class Story:
     def own_volumes_later(self):
         """For the release of from_chart_1_2, whose backups share the volumes of the data."""
         self.terminal.follow("kubectl debug")
-        self.release.wait_for(lambda: not self.pods.get("old", "rescue"), "the copy ends")
+        until(lambda: not self.pods.get("old", "rescue"), "the copy ends", 120)
+        # The guide ends the copy's `sleep` by a signal.
         self.pods.crashes[:] = [one for one in self.pods.crashes if not one.startswith("rescue ")]
         file = max(pathlib.Path(self.terminal.folder).glob("backups/*.backup"))
         run("skald", "ctl", "verify", str(file))
