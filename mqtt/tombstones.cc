@@ -17,7 +17,11 @@ void Tombstones::add(const std::string& key, std::uint64_t number, const range::
   set(key, {number, until_ms});
   changed_.insert(key);
   while (highest_.size() > kMax || bytes_ > kBytesMax) {
-    const std::string oldest = std::get<std::string>(*by_age_.begin());
+    auto next = by_age_.begin();
+    // Those that never expire come last in `by_age_`, and must not crowd out the others.
+    const auto lasting = by_age_.lower_bound({UINT64_MAX, 0, {}});
+    if (lasting != by_age_.end() && std::get<1>(*lasting) < std::get<1>(*next)) next = lasting;
+    const std::string oldest = std::get<std::string>(*next);
     forget(oldest);
     changed_.insert(oldest);
   }

@@ -98,6 +98,18 @@ BOOST_AUTO_TEST_CASE(tombstones_with_long_keys_are_bounded_in_bytes) {
   BOOST_TEST((tombstones.outdates(key('b'), 1) && tombstones.outdates(key('c'), 1)));
 }
 
+BOOST_AUTO_TEST_CASE(tombstones_that_never_expire_make_room_for_newer_ones) {
+  const auto key = [](char c) { return std::string(mqtt::Tombstones::kBytesMax / 2, c); };
+  mqtt::Tombstones tombstones;
+  tombstones.add(key('a'), 1, {}, UINT64_MAX);
+  tombstones.add(key('b'), 2, {}, UINT64_MAX);
+  tombstones.add(key('c'), 3, {}, 1000);
+  BOOST_TEST((!tombstones.outdates(key('a'), 1) && tombstones.outdates(key('c'), 1)));
+  tombstones.add(key('d'), 4, {}, UINT64_MAX);
+  tombstones.add(key('e'), 5, {}, UINT64_MAX);
+  BOOST_TEST((tombstones.outdates(key('d'), 1) && tombstones.outdates(key('e'), 1)));
+}
+
 BOOST_AUTO_TEST_CASE(node_routes) {
   StateMachine machine;
   const Route route{"t", "a/+", NodeReceiver{epoch(1)}};
