@@ -24,6 +24,8 @@ using records::Kind;
 namespace {
 
 constexpr std::size_t kEndedBansAtOnce = 100;
+/// A user can still act until its deletion has reached all nodes, which takes less than this.
+constexpr std::uint64_t kDeletionMs = 60'000;
 constexpr const char* kOfFiles = "belongs to the node's configuration; change it there";
 
 Error about(const char* kind, std::string_view name, std::string_view what) {
@@ -275,9 +277,11 @@ Status AccountEditor::set_user(const UserEdit& edit, Exists exists) {
   if (const std::string listed = listed_user_key(who->tenant, who->user);
       table_.find(listed) == kHidStoredUser)
     replace(listed, std::string(kHadRules));
-  if (!before && user.deleted_ms != 0)
+  if (!before && user.deleted_ms != 0) {
     set_creation(table_, who->tenant, who->user,
                  {since_ms_of(wall_.of(user.deleted_ms) + 1, wall_ms_)}, changes_);
+    user.deleted_ms = std::clamp(edit.now_ms, user.deleted_ms, user.deleted_ms + kDeletionMs);
+  }
   replace_user(table_, key, user.encode(level_), changes_);
   return {};
 }
