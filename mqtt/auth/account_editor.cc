@@ -1,6 +1,7 @@
 #include "mqtt/auth/account_editor.h"
 
 #include <algorithm>
+#include <numeric>
 #include <utility>
 
 #include "config/api_token.h"
@@ -24,8 +25,6 @@ using records::Kind;
 namespace {
 
 constexpr std::size_t kEndedBansAtOnce = 100;
-/// A user can still act until its deletion has reached all nodes, which takes less than this.
-constexpr std::uint64_t kDeletionMs = 60'000;
 constexpr const char* kOfFiles = "belongs to the node's configuration; change it there";
 
 Error about(const char* kind, std::string_view name, std::string_view what) {
@@ -280,7 +279,9 @@ Status AccountEditor::set_user(const UserEdit& edit, Exists exists) {
   if (!before && user.deleted_ms != 0) {
     set_creation(table_, who->tenant, who->user,
                  {since_ms_of(wall_.of(user.deleted_ms) + 1, wall_ms_)}, changes_);
-    user.deleted_ms = std::clamp(edit.now_ms, user.deleted_ms, user.deleted_ms + kDeletionMs);
+    // The former user could act until its deletion had reached all nodes, and the new one may act
+    // at a node whose time is behind. Halfway is the farthest from both.
+    user.deleted_ms = std::max(user.deleted_ms, std::midpoint(user.deleted_ms, edit.now_ms));
   }
   replace_user(table_, key, user.encode(level_), changes_);
   return {};

@@ -40,8 +40,8 @@ struct StoredUser {
   std::string_view digest{};     ///< SHA-256 of the user's generated secret; empty: no secret
   std::string_view roles{};      ///< comma-separated names
   std::string_view client_id{};  ///< the only client id that the user may use; empty: any
-  /// Node time of the name's last deletion; 0: never. Adding it again moves this to when the former
-  /// user has surely ended. Sessions and delayed messages from before it are not this user's.
+  /// Node time of the name's last deletion; 0: never. Adding the name again moves it halfway to
+  /// that moment. Sessions and delayed messages from before it are not this user's.
   std::uint64_t deleted_ms = 0;
   /// Of a certificate or an access token, which come without a user name. A record of
   /// records::Kind::fingerprint leads from it to "tenant/user".
