@@ -330,9 +330,10 @@ SKALD_MQTT_CASE(a_stop_waits_for_acknowledged_messages_to_a_silent_node, 251) {
   MqttConnection& writer = site.connect_to(5, site.stage.session("w", 0));
   site.subscribe(reader, "a", codec::QoS::at_least_once);
   site.cut(4, 5, true);
-  site.scheduler.after(2500 * kMillisecond, [&site] { site.cut(4, 5, false); });
+  // The break must outlast the rest of the stop, which takes about 1.5 s.
+  site.scheduler.after(3500 * kMillisecond, [&site] { site.cut(4, 5, false); });
   writer.publish("a", codec::QoS::at_least_once);
-  site.pass(1500 * kMillisecond);
+  site.pass(kSecond);
   SKALD_ASSERT(site.count("puback") == 1);
   site.by.stop(site[5]);
   site.pass(5 * kSecond);

@@ -424,7 +424,7 @@ SKALD_MQTT_CASE(a_disconnect_behind_a_subscribe_counts, 261) {
   for (Micros stays = 0; stays < 30 * kMillisecond; stays += 20) {
     const std::string name = std::to_string(stays);
     const MqttWill will{.message = world.stage.history.new_message(), .topic = "will"};
-    MqttConnection& client = world.begin_to_connect(1, world.stage.session(name, 0), will);
+    MqttConnection& client = world.begin_to_connect(2, world.stage.session(name, 0), will);
     while (!client.is_open()) world.pass(kMillisecond);
     client.subscribe(name, {});
     world.pass(stays);
