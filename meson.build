@@ -2,11 +2,16 @@ project('skald', 'cpp',
   version: '2.0.0',
   license: 'Apache-2.0',
   meson_version: '>=1.0.0',
-  default_options: ['cpp_std=c++20', 'buildtype=plain', 'optimization=2', 'debug=false',
+  default_options: ['buildtype=plain', 'optimization=2', 'debug=false',
                     'warning_level=2', 'werror=true', 'b_ndebug=false', 'unity=on',
                     'unity_size=100', 'b_staticpic=false'])
 
 cpp = meson.get_compiler('cpp')
+# Not by cpp_std, because the Meson of Debian 12 does not know this standard.
+standard = '--std=c++23'
+add_project_arguments(standard, language: 'cpp')
+# Debian 12's Abseil includes <ciso646>, which has a #warning.
+add_project_arguments('-Wno-cpp', language: 'cpp')
 add_project_arguments(cpp.get_supported_arguments('-Wconversion', '-Wno-sign-conversion'),
   language: 'cpp')
 # This and b_staticpic=false save CPU: with -fPIC, GCC would inline no public function.
@@ -58,6 +63,10 @@ absl_hash = dependency('absl_flat_hash_map')
 spdlog = dependency('spdlog')
 capnp_dep = dependency('capnp')
 capnp_rpc = dependency('capnp-rpc')
+if not cpp.compiles('#include <capnp/blob.h>', args: standard, dependencies: capnp_dep)
+  add_project_arguments('-include', meson.project_source_root() / 'kv/wire/kj_equality.h',
+    language: 'cpp')
+endif
 # capnp_compile: the command of a custom_target that makes NAME.capnp.h and NAME.capnp.c++.
 capnp_compile = [find_program('capnp'), 'compile', '-oc++:@OUTDIR@',
   '--src-prefix=@CURRENT_SOURCE_DIR@', '@INPUT@']

@@ -69,8 +69,8 @@ Result<std::vector<RuleSet>> parse_rules(std::string_view text, const std::strin
     }
     const std::string filter(line.substr(words[2].data() - line.data()));
     if (words[1] == "client-id") {
-      if (words[0] == "deny" || has_unknown_placeholder(filter) ||
-          depends_on_client({.publish = {{filter}}}, "")) {
+      const RuleSet as_rule{.publish = {{filter}}};
+      if (words[0] == "deny" || has_unknown_placeholder(filter) || depends_on_client(as_rule, "")) {
         return wrong("write allow client-id PATTERN, with %u for the user and * for any text");
       }
       sets.back().client_ids.push_back(filter);
