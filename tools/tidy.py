@@ -53,9 +53,6 @@ BANS = [
     Ban("capnp", r'#include (<(capnp|kj)/|"[^"]*\.capnp\.h")', CODE,
         ["actors/*", "*codec*.cc", "kv/wire/capnp_bytes_codec.h", "tests/*"],
         "turn it into plain structs in the codec file of its schema"),
-    Ban("subrange", r"ranges::(subrange|equal_range|unique|remove(_if)?|rotate|search(_n)?|find_end"
-                    r"|(stable_)?partition)\b|views::",
-        CODE, [], "clang 14, which builds the fuzzers, cannot compile it; use iterators"),
     Ban("broker-part", r'#include "mqtt/broker/broker\.h"', ["mqtt/broker/*"],
         ["mqtt/broker/broker.cc"], "a part knows the parts before it, never the broker"),
     Ban("spdlog", r"\bspdlog::(trace|debug|info|warn|error|critical)\(", CODE, [],

@@ -55,10 +55,9 @@ void EndEpochDriver::on_done(LivenessEpoch epoch, store::StoreNumber store,
 std::vector<LivenessEpoch> EndEpochDriver::complete(const Tables& tables) const {
   std::vector<LivenessEpoch> done;
   for (const auto& [epoch, open] : open_) {
-    const auto& covers = open.covers;  // clang 14 does not capture structured bindings
-    const bool all = std::all_of(tables.begin(), tables.end(), [&covers](const auto& item) {
-      const auto cover = covers.find(item.first);
-      return cover != covers.end() && cover->second.whole();
+    const bool all = std::all_of(tables.begin(), tables.end(), [&](const auto& item) {
+      const auto cover = open.covers.find(item.first);
+      return cover != open.covers.end() && cover->second.whole();
     });
     if (all) done.push_back(epoch);
   }

@@ -16,8 +16,6 @@ template <class... Visitors>
 struct Overloaded : Visitors... {
   using Visitors::operator()...;
 };
-template <class... Visitors>
-Overloaded(Visitors...) -> Overloaded<Visitors...>;  // clang 14 needs this deduction guide
 
 unsigned count(std::size_t size) { return static_cast<unsigned>(size); }
 

@@ -36,19 +36,6 @@ enum class GivesWay : std::uint8_t {
 /// The approximate memory that a pool needs for each entry, and for each owner.
 inline constexpr std::size_t kHolderBytes = 128;
 
-/// Like std::less<>, with which clang 14 cannot compare a tuple of strings to one of views.
-struct KeyOrder {
-  using is_transparent = void;
-
-  bool operator()(const auto& a, const auto& b) const { return a < b; }
-  template <class... A, class... B>
-  bool operator()(const std::tuple<A...>& a, const std::tuple<B...>& b) const {
-    using Views =
-        std::tuple<std::conditional_t<std::is_same_v<A, std::string>, std::string_view, A>...>;
-    return Views(a) < Views(b);
-  }
-};
-
 template <class Key, class Item>
 class FairPool {
   static constexpr bool kHasTextKeys = std::is_same_v<Key, std::string>;
@@ -118,7 +105,7 @@ class FairPool {
   const auto& entries() const { return entries_; }
   auto entries_from(const auto& key) const {
     struct Range {
-      typename std::map<Key, Entry, KeyOrder>::const_iterator first, last;
+      typename std::map<Key, Entry, std::less<>>::const_iterator first, last;
       auto begin() const { return first; }
       auto end() const { return last; }
     };
@@ -235,9 +222,9 @@ class FairPool {
   const std::size_t modest_;
   std::uint64_t last_number_ = 0;
   Owner root_;
-  std::map<Key, Entry, KeyOrder> entries_;
+  std::map<Key, Entry, std::less<>> entries_;
   absl::flat_hash_map<absl::string_view, Entry*> by_text_;  // all entries, if kHasTextKeys
-  std::map<Name, Owner, KeyOrder> owners_;
+  std::map<Name, Owner, std::less<>> owners_;
   std::map<Rank, Holder*> large_;  // the holders above modest_
 };
 

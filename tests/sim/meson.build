@@ -28,13 +28,11 @@ case_sources = files('cases/broker_cases.cc', 'cases/cluster_cases.cc',
   'cases/rollback_cases.cc', 'cases/start_cases.cc', 'cases/will_cases.cc')
 sim_dependencies = [admin, range, route, landscape, kv_wire, broker, services, balancers, lifecycle,
   problems, session_testing, history_checker, linearizable]
-# clang 14 cannot compile coroutines with the sanitizer's check of function types.
-coroutine_args = get_option('fuzz') ? ['-fno-sanitize=function'] : []
 sim_mqtt_lib = static_library('sim_mqtt', sim_mqtt_sources, include_directories: root,
-  cpp_args: [coroutine_args, large_unit], dependencies: sim_dependencies,
+  cpp_args: large_unit, dependencies: sim_dependencies,
   override_options: warm_unit)
 sim_worlds_lib = static_library('sim_worlds', sim_world_sources, include_directories: root,
-  cpp_args: [coroutine_args, large_unit], link_with: sim_mqtt_lib, dependencies: sim_dependencies,
+  cpp_args: large_unit, link_with: sim_mqtt_lib, dependencies: sim_dependencies,
   override_options: warm_unit)
 sim_lib = static_library('sim', sim_sources, include_directories: root,
   link_with: [sim_worlds_lib, sim_mqtt_lib], dependencies: sim_dependencies,

@@ -66,7 +66,6 @@ REFUSED = [
     ("include-cycle", "actors/loop/a.cc", '#include "actors/node/node.h"\n'),
     ("include-cycle", "mqtt/queue/a.cc", '#include "mqtt/sink/sink.h"\n'),
     ("include-cycle", "mqtt/publication.cc", '#include "mqtt/sink/sink.h"\n'),
-    ("subrange", "mqtt/codec/a.cc", "auto rest = std::ranges::unique(all);\n"),
     ("broker-part", "mqtt/broker/queues/a.cc", '#include "mqtt/broker/broker.h"\n'),
     ("broker-order", "mqtt/broker/loop/a.cc", '#include "mqtt/broker/queues/a.h"\n'),
     ("broker-order", "mqtt/broker/unlisted/a.cc", ""),
