@@ -40,7 +40,7 @@ struct Move {
   /// True if the source is more than two thirds full, and the target is less than half full. Then
   /// the counts do not matter.
   bool frees_room() const {
-    const auto frees = [this](std::uint64_t Size::*budget) {
+    const auto frees = [this](std::uint64_t Size::* budget) {
       const std::uint64_t free = from.store->free.*budget;
       return size.*budget > 0 && 2 * free < from.store->held.*budget &&
              to.store->free.*budget > free + (has_begun() ? 0 : 2 * size.*budget);
@@ -86,7 +86,7 @@ bool crowds_zone(const Move& move, const std::set<StoreId>& voters, const Holdin
 /// The fullest store limits all. So afterwards the target must be half empty, or have more room
 /// than the source has now. It must never be two thirds full, or the replica would move on.
 bool has_room(const Move& move) {
-  const auto fits = [&move](std::uint64_t Size::*budget) {
+  const auto fits = [&move](std::uint64_t Size::* budget) {
     const std::uint64_t bytes = move.size.*budget, held = move.to.store->held.*budget + bytes;
     return move.to.store->free.*budget >=
            bytes +

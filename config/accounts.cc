@@ -10,8 +10,8 @@ namespace {
 
 struct UserRow {
   std::string_view name;
-  std::string UserOptions::*text = nullptr;
-  std::optional<std::vector<std::string>> UserOptions::*list = nullptr;
+  std::string UserOptions::* text = nullptr;
+  std::optional<std::vector<std::string>> UserOptions::* list = nullptr;
   std::string_view allowed;
   std::string_view meaning;
   Secret secret = Secret::no;

@@ -13,7 +13,7 @@ constexpr const char* kOnlyTwoNames = "may have only the placeholders ${username
 
 struct SubscriptionOption {
   std::string_view name;
-  std::uint8_t AutoSubscription::*value;
+  std::uint8_t AutoSubscription::* value;
   char highest;
 };
 constexpr SubscriptionOption kSubscriptionOptions[] = {

@@ -31,7 +31,7 @@ std::string queue_filter_problem(const std::string& filter) {
 /// queue `beside` belongs to.
 const QueueOptions* find_queue(const Options& options, const QueueOptions& beside,
                                const std::string& name,
-                               std::string QueueOptions::*field = &QueueOptions::name) {
+                               std::string QueueOptions::* field = &QueueOptions::name) {
   const auto found = std::ranges::find_if(options.queues, [&](const QueueOptions& one) {
     return one.*field == name && tenant_of(one) == tenant_of(beside);
   });

@@ -29,9 +29,8 @@ bool is_meant(const NodeState& node) {
 /// are refused well before the reserve itself.
 Status check_room(const std::string& directory, const config::NodeOptions& node,
                   std::size_t bytes) {
-  struct stat own {
-  }, data{};
-  struct statvfs disk {};
+  struct stat own{}, data{};
+  struct statvfs disk{};
   if (stat(directory.c_str(), &own) != 0 || stat(node.data_dir.c_str(), &data) != 0 ||
       own.st_dev != data.st_dev || statvfs(directory.c_str(), &disk) != 0 ||
       disk.f_bavail * disk.f_frsize >= 2 * node.disk_reserve_bytes + bytes)

@@ -39,7 +39,7 @@ std::int64_t seconds_of(const ASN1_TIME* time) {
 template <class Paper>
 std::vector<Paper> read_all(const std::string& path, auto read, std::size_t most = SIZE_MAX) {
   std::vector<Paper> all;
-  struct stat status {};
+  struct stat status{};
   if (stat(path.c_str(), &status) != 0 || !S_ISREG(status.st_mode)) return all;
   const File file(BIO_new_file(path.c_str(), "r"));
   while (file && all.size() < most) {
@@ -131,7 +131,7 @@ void configure(SSL_CTX* context) {
 }
 
 void warn_if_public(const std::string& file, const char* secret, Certificates& read) {
-  struct stat status {};
+  struct stat status{};
   if (stat(file.c_str(), &status) == 0 && (status.st_mode & (S_IROTH | S_IWOTH)) != 0)
     read.warnings.push_back(file + ": every user of this machine can read " + secret);
 }

@@ -63,7 +63,7 @@ Result<ListeningSocket> listen_on_path(const std::string& path, int backlog,
   address.sun_family = AF_UNIX;
   SKALD_ASSERT(path.size() < sizeof address.sun_path);
   std::memcpy(address.sun_path, path.data(), path.size());
-  struct stat found {};
+  struct stat found{};
   if (stat(path.c_str(), &found) == 0 && S_ISSOCK(found.st_mode) && is_abandoned(address)) {
     unlink(path.c_str());
   }

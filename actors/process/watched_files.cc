@@ -25,7 +25,7 @@ using FileStamp = std::array<std::int64_t, 4>;
 /// Returns the file's inode number, size and ctime, or all zeros if the path is not a regular file.
 /// Unlike the modification time, the ctime changes even with `cp -p`.
 FileStamp stamp_of_file(const std::string& path) {
-  struct stat file {};
+  struct stat file{};
   if (stat(path.c_str(), &file) != 0 || !S_ISREG(file.st_mode)) return {};
   return {static_cast<std::int64_t>(file.st_ino), file.st_size, file.st_ctim.tv_sec,
           file.st_ctim.tv_nsec};

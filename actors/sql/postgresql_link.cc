@@ -33,8 +33,7 @@ PostgresqlLink::Step PostgresqlLink::open(PostgresqlSettings all, const config::
   }
   // With 0, libpq does not parse `dbname` as another URL.
   link_ = PQconnectStartParams(keys.data(), values.data(), 0);
-  PQsetNoticeProcessor(
-      link_, [](void*, const char*) {}, nullptr);
+  PQsetNoticeProcessor(link_, [](void*, const char*) {}, nullptr);
   for (auto step = PGRES_POLLING_WRITING; step != PGRES_POLLING_OK; step = PQconnectPoll(link_)) {
     if (PQstatus(link_) == CONNECTION_BAD) return Step::broken;
     if (!await(step == PGRES_POLLING_READING ? POLLIN : POLLOUT)) return Step::timed_out;

@@ -37,7 +37,7 @@ class SqliteDriver final : public Driver {
 
   SqlRows lock_and_read(const std::string& sql, const std::vector<std::string>& values) {
     // Only the owner may rebuild `-shm` after a crash of the application. Root acts as the owner.
-    struct stat about {};
+    struct stat about{};
     const bool is_owner =
         geteuid() == 0 || (stat(path_.c_str(), &about) == 0 && about.st_uid == geteuid());
     if (!open(is_owner ? "readonly_shm=0" : "readonly_shm=1")) return cannot_open();

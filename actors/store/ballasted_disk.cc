@@ -68,7 +68,7 @@ host::DiskRoom BallastedDisk::room() const {
 
 /// Counts only allocated blocks, because a copy of the directory may have made the file sparse.
 void BallastedDisk::measure_ballast() {
-  struct stat info {};
+  struct stat info{};
   if (::lstat(path_.c_str(), &info) < 0) info = {};
   ballast_ = static_cast<std::uint64_t>(std::min<std::int64_t>(info.st_size, info.st_blocks * 512));
 }

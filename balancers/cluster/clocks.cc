@@ -142,7 +142,7 @@ bool Clocks::can_judge(const TimeReading& own) const {
 
 /// Each voter counts with the jumps that it holds back, so a jump that a majority shares counts.
 std::vector<std::int64_t> Clocks::times_of(const TimeReading& own,
-                                           std::int64_t Answer::*bound) const {
+                                           std::int64_t Answer::* bound) const {
   const std::int64_t shares = SKALD_GUARD(gossip::Guard::kSharedJumpCounts) ? 1 : 0;
   std::vector<std::int64_t> all;
   if (votes_) all.push_back(shares * minus(own.held_us, 0));

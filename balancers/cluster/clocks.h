@@ -48,7 +48,7 @@ class Clocks {
   void ask(const gossip::TimeReading& own);
   bool can_judge(const gossip::TimeReading& own) const;
   std::vector<std::int64_t> times_of(const gossip::TimeReading& own,
-                                     std::int64_t Answer::*bound) const;
+                                     std::int64_t Answer::* bound) const;
   void judge(const gossip::TimeReading& own);
   void judge_oddities(const gossip::TimeReading& own);
   Oddity oddity_among(const std::map<NodeId, std::int64_t>& ahead_us, std::int64_t own_us) const;

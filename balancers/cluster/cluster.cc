@@ -675,8 +675,8 @@ void Cluster::follow_drain() {
   if (std::exchange(status_.drain_rate, rate) == rate) return;
   balanced_us_ = 0;
   note(Level::warning,
-       rate ? "an operator is draining this node: it takes no new clients, and asks " +
-                  std::to_string(*rate) + " of its clients a second to leave"
+       rate         ? "an operator is draining this node: it takes no new clients, and asks " +
+                          std::to_string(*rate) + " of its clients a second to leave"
        : has_refuge ? "this node takes clients again: an operator has ended its drain"
                     : "this node takes clients again: no other node could take them");
 }

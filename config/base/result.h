@@ -28,7 +28,11 @@ class [[nodiscard]] Result {
  public:
   Result(T value) : value_(std::move(value)), is_ok_(true) {}
   Result(Error error) : error_(std::move(error)), is_ok_(false) {}
-  Result(const Result& other) requires std::is_copy_constructible_v<T> { make(other); }
+  Result(const Result& other)
+    requires std::is_copy_constructible_v<T>
+  {
+    make(other);
+  }
   Result(Result&& other) noexcept { make(std::move(other)); }
   Result& operator=(Result other) noexcept {
     destroy();

@@ -32,6 +32,9 @@ void reuse(T& value) {
 }
 
 template <std::size_t kBytesMax = kReusedBytes, class... T>
-requires(sizeof...(T) > 1) void reuse(T&... values) { (reuse<kBytesMax>(values), ...); }
+  requires(sizeof...(T) > 1)
+void reuse(T&... values) {
+  (reuse<kBytesMax>(values), ...);
+}
 
 }  // namespace skald

@@ -51,8 +51,7 @@ Symptom& Symptoms::find(Kind kind, std::string_view tenant, Subject subject) {
 
 void Symptoms::add(Kind kind, std::string_view tenant, std::string_view subject,
                    std::string_view detail, std::uint64_t count) {
-  add(
-      kind, tenant, subject, [detail] { return detail; }, count);
+  add(kind, tenant, subject, [detail] { return detail; }, count);
 }
 
 std::vector<Symptom> Symptoms::take() {

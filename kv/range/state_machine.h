@@ -121,22 +121,22 @@ struct Record {
 ///                   replica halts. Until rebuild_finish, the machine gets no other calls, and the
 ///                   replica holds no serve lease.
 template <class M>
-concept StateMachine = requires(M machine, const M const_machine, const ApplyContext& context,
-                                const typename M::Command& command, const Boundary& boundary,
-                                std::string_view hint, std::span<const Record> records,
-                                std::uint64_t number) {
-  {
-    machine.apply(context, command)
-    } -> std::same_as<Applied<typename M::Reply, typename M::Effect>>;
-  machine.boundary_changed(boundary);
-  {
-    machine.leader_started(number, number)
-    } -> std::same_as<std::vector<std::pair<EffectScope, typename M::Effect>>>;
-  machine.leader_stopped();
-  { const_machine.split_key(hint) } -> std::same_as<std::optional<std::string>>;
-  machine.rebuild_start();
-  { machine.rebuild_chunk(records) } -> std::same_as<Status>;
-  machine.rebuild_finish();
-};
+concept StateMachine =
+    requires(M machine, const M const_machine, const ApplyContext& context,
+             const typename M::Command& command, const Boundary& boundary, std::string_view hint,
+             std::span<const Record> records, std::uint64_t number) {
+      {
+        machine.apply(context, command)
+      } -> std::same_as<Applied<typename M::Reply, typename M::Effect>>;
+      machine.boundary_changed(boundary);
+      {
+        machine.leader_started(number, number)
+      } -> std::same_as<std::vector<std::pair<EffectScope, typename M::Effect>>>;
+      machine.leader_stopped();
+      { const_machine.split_key(hint) } -> std::same_as<std::optional<std::string>>;
+      machine.rebuild_start();
+      { machine.rebuild_chunk(records) } -> std::same_as<Status>;
+      machine.rebuild_finish();
+    };
 
 }  // namespace skald::range

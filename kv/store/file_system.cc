@@ -65,7 +65,7 @@ int PosixFileSystem::remove_directory(const std::string& path) {
 bool PosixFileSystem::exists(const std::string& path) { return ::access(path.c_str(), F_OK) == 0; }
 
 std::int64_t PosixFileSystem::size(const std::string& path) {
-  struct stat info {};
+  struct stat info{};
   if (::stat(path.c_str(), &info) < 0) return -errno;
   return info.st_size;
 }
@@ -98,7 +98,7 @@ int PosixFileSystem::lock(const std::string& path) {
 }
 
 std::int64_t free_bytes(const std::string& path) {
-  struct statvfs info {};
+  struct statvfs info{};
   if (::statvfs(path.c_str(), &info) < 0) return -errno;
   return static_cast<std::int64_t>(info.f_bavail) * static_cast<std::int64_t>(info.f_frsize);
 }

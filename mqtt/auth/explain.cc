@@ -23,7 +23,7 @@ std::string words_for(const Rights::Verdict& verdict, const Policy& policy,
   if (verdict.allowed) return role + "all allows everything";
   return "no rule in " +
          (identity.given && (!identity.lookup || policy.by_default) ? given
-          : policy.roles.empty()                                    ? "the files"
+          : policy.roles.empty() ? "the files"
                                  : role + std::string(policy.roles)) +
          " allows it to " + action;
 }

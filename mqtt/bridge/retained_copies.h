@@ -35,8 +35,8 @@ class RetainedCopies {
   }
   bool is_copy(std::string_view topic) const {
     return seen_.size() < kTopicsMax && !seen_.contains(std::hash<std::string_view>{}(topic)) &&
-           std::ranges::any_of(filters_,
-                               [topic](const auto& one) { return topic::matches(one, topic); });
+           std::ranges::any_of(
+               filters_, [topic](const auto& one) { return topic::matches(one, topic); });
   }
   /// `is_subscribing`: a SUBACK is still to come.
   void tick(bool is_subscribing, std::uint64_t now_ms) {

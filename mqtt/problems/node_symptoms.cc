@@ -132,7 +132,7 @@ void add_files(const std::string& name, const Readings& now, Symptoms& to) {
 /// The counter starts again when the bridge or sink does.
 std::uint64_t newly_dropped(
     const std::vector<Readings::Integration>& before, const Readings::Integration& now,
-    std::uint64_t Readings::Integration::*counter = &Readings::Integration::dropped) {
+    std::uint64_t Readings::Integration::* counter = &Readings::Integration::dropped) {
   const auto old = std::ranges::find(before, now.name, &Readings::Integration::name);
   return now.*counter - (old == before.end() || *old.*counter > now.*counter ? 0 : *old.*counter);
 }
@@ -186,8 +186,8 @@ void add_node_symptoms(const std::string& name, const Readings& before, const Re
 bool is_sound(const Readings& now) {
   return now.state.phase == node::Phase::serving && now.has_lease && !now.state.cannot_commit &&
          now.disk.writing_ms < kHangsMs &&
-         std::ranges::none_of(now.unanswered,
-                              [](const auto& one) { return one.second >= kHangsMs; });
+         std::ranges::none_of(
+             now.unanswered, [](const auto& one) { return one.second >= kHangsMs; });
 }
 
 }  // namespace skald::problem

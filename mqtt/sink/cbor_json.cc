@@ -27,11 +27,8 @@ cbor_callbacks token_callbacks() {
   using Token = CborToken;
   const auto set = [](auto function, auto&... callbacks) { ((callbacks = function), ...); };
   cbor_callbacks on{};
-  set(
-      [](void* to, auto n) {
-        set_token(to, {Token::integer, std::to_string(n)});
-      },
-      on.uint8, on.uint16, on.uint32, on.uint64);
+  set([](void* to, auto n) { set_token(to, {Token::integer, std::to_string(n)}); }, on.uint8,
+      on.uint16, on.uint32, on.uint64);
   set(
       [](void* to, auto n) {
         const std::uint64_t size = std::uint64_t{n} + 1;
@@ -39,11 +36,8 @@ cbor_callbacks token_callbacks() {
                        '-' + (size == 0 ? "18446744073709551616" : std::to_string(size))});
       },
       on.negint8, on.negint16, on.negint32, on.negint64);
-  set(
-      [](void* to, auto n) {
-        set_token(to, {Token::real, json_number(n)});
-      },
-      on.float2, on.float4, on.float8);
+  set([](void* to, auto n) { set_token(to, {Token::real, json_number(n)}); }, on.float2, on.float4,
+      on.float8);
   on.null = on.undefined = [](void* to) { set_token(to, {Token::word, "null"}); };
   on.boolean = [](void* to, bool is) { set_token(to, {Token::word, is ? "true" : "false"}); };
   on.string = [](void* to, cbor_data data, auto size) {

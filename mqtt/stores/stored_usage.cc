@@ -21,7 +21,7 @@ static void charge_delayed(tenant::Amount& cost, std::string_view name,
 /// Calls each(total, difference) for every usage counter that differs between `before` and `now`.
 template <class Each>
 void StoredUsage::each_difference(const Held& before, const Held& now, Each each) {
-  const auto compare = [&](config::TenantKey total, std::uint64_t Held::*what) {
+  const auto compare = [&](config::TenantKey total, std::uint64_t Held::* what) {
     const auto difference = static_cast<std::int64_t>(now.*what - before.*what);
     if (difference != 0) each(total, difference);
   };

@@ -77,7 +77,9 @@ class FairPool {
   }
   /// A faster put() for an entry that is there and keeps its owners: `change(item)` changes it in
   /// place, and returns its size. Drops what gives way. Returns false if there is no such entry.
-  bool renew(const std::string& key, const auto& change) requires kHasTextKeys {
+  bool renew(const std::string& key, const auto& change)
+    requires kHasTextKeys
+  {
     const auto found = by_text_.find(key);
     if (found == by_text_.end()) return false;
     settle(*found->second, change(found->second->item));

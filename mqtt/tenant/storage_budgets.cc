@@ -118,7 +118,7 @@ std::uint64_t StorageBudgets::disk_held(std::uint64_t most) const {
 }
 
 StorageBudgets::Standing StorageBudgets::own_standing(const Holder& holder,
-                                                      std::uint64_t Amount::*budget) const {
+                                                      std::uint64_t Amount::* budget) const {
   const Amount& held = holder.held;
   if (!node_.free_disk)
     return {held.memory + held.disk, above(node_.memory, total_.memory + total_.disk)};
@@ -133,7 +133,7 @@ Room StorageBudgets::room(std::string_view tenant, Place place) {
   return room;
 }
 
-void StorageBudgets::find_room(std::string_view tenant, Place place, std::uint64_t Amount::*budget,
+void StorageBudgets::find_room(std::string_view tenant, Place place, std::uint64_t Amount::* budget,
                                Room& room) {
   const Holder holder = holder_of(tenant);
   const std::uint64_t least = node_.free_disk ? kLeastAllowance.*budget : kLeastAllowance.memory;
@@ -229,7 +229,7 @@ void StorageBudgets::tell_if_full(const std::string& tenant, Holder& holder,
 
 /// Without tenants.
 StorageBudgets::NodeBudgets StorageBudgets::own() const {
-  const auto use_of = [this](std::uint64_t Amount::*budget, std::uint64_t size) {
+  const auto use_of = [this](std::uint64_t Amount::* budget, std::uint64_t size) {
     return BudgetUse{size, own_standing({}, budget).free};
   };
   NodeBudgets node{node_.name, inbox_replicas_ > 0, {}, use_of(&Amount::memory, node_.memory)};
@@ -242,7 +242,7 @@ StorageBudgets::NodeBudgets StorageBudgets::own() const {
 std::string StorageBudgets::report() const {
   if (!node_.works || !SKALD_GUARD(budget::Guard::kFullestNode)) return {};
   NodeBudgets node = own();
-  const auto list_rounded = [this](BudgetUse& use, std::uint64_t Amount::*budget) {
+  const auto list_rounded = [this](BudgetUse& use, std::uint64_t Amount::* budget) {
     const std::uint64_t step = step_of(use);
     use.size -= use.size % step;
     use.free -= use.free % step;

@@ -124,8 +124,8 @@ class StorageBudgets {
   NodeBudgets own() const;
   std::optional<NodeBudgets> present_node() const;
   void estimate_absent();
-  Standing own_standing(const Holder& holder, std::uint64_t Amount::*budget) const;
-  void find_room(std::string_view tenant, Place place, std::uint64_t Amount::*budget, Room& room);
+  Standing own_standing(const Holder& holder, std::uint64_t Amount::* budget) const;
+  void find_room(std::string_view tenant, Place place, std::uint64_t Amount::* budget, Room& room);
   void tell_if_full(const std::string& tenant, Holder& holder, std::vector<Notice>& notices) const;
 
   Measurement node_;

@@ -131,7 +131,7 @@ class Requester {
   }
 
  private:
-  Verdict verdict(std::vector<Rule> RuleSet::*list, std::string_view topic) const {
+  Verdict verdict(std::vector<Rule> RuleSet::* list, std::string_view topic) const {
     Verdict verdict;
     for (const RuleSet* set : rules_) {
       if (verdict.is_decided()) break;

@@ -32,7 +32,7 @@ std::set<std::filesystem::path> entries_in(const std::filesystem::path& director
 }
 
 uid_t folder_owner(const std::string& path) {
-  struct stat status {};
+  struct stat status{};
   return lstat(path.c_str(), &status) == 0 ? status.st_uid : static_cast<uid_t>(-1);
 }
 

@@ -22,7 +22,7 @@ Status write_new(const std::string& path, const std::string& text, mode_t mode) 
 }
 
 Status replace_file(const std::string& path, const std::string& text, mode_t mode) {
-  struct stat old {};
+  struct stat old{};
   const bool existed = stat(path.c_str(), &old) == 0;
   std::error_code error;
   const std::string target = std::filesystem::canonical(path, error);

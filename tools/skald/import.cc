@@ -149,7 +149,7 @@ Status check(const std::string& name, const old::Translation& made) {
 /// bridge's password. An existing file is renamed to FILE.old, and the new file inherits its owner,
 /// its group, and the owner and group permissions.
 Status write_file(const std::string& path, const std::string& text) {
-  struct stat before {};
+  struct stat before{};
   const bool replaces = stat(path.c_str(), &before) == 0;
   const std::string kept = path + ".old";
   if (replaces && !S_ISREG(before.st_mode)) return Error{path + ": is not a regular file"};
@@ -177,7 +177,7 @@ Status write_file(const std::string& path, const std::string& text) {
 /// Prints the translated configuration, which may hold passwords. If standard output is redirected
 /// to a file, first removes other users' access to that file.
 Status print_result(const std::string& text) {
-  struct stat out {};
+  struct stat out{};
   const bool is_open_file =
       fstat(STDOUT_FILENO, &out) == 0 && S_ISREG(out.st_mode) && (out.st_mode & S_IRWXO) != 0;
   if (is_open_file && fchmod(STDOUT_FILENO, out.st_mode & 0770) != 0) {

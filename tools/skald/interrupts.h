@@ -10,7 +10,7 @@ class Interrupts {
  public:
   Interrupts() {
     has_come_ = 0;
-    struct sigaction action {};
+    struct sigaction action{};
     action.sa_handler = [](int) { has_come_ = 1; };
     sigaction(SIGINT, &action, &before_);
   }
@@ -22,7 +22,7 @@ class Interrupts {
 
  private:
   static inline volatile sig_atomic_t has_come_ = 0;
-  struct sigaction before_ {};
+  struct sigaction before_{};
 };
 
 }  // namespace skald::tools

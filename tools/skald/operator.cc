@@ -350,7 +350,8 @@ int perform(const Command& command, admin::DeclareQueue& declare, const Invocati
 }
 
 template <class Question>
-concept DropsMessages = std::is_same_v<Question, admin::PurgeQueue> ||
+concept DropsMessages =
+    std::is_same_v<Question, admin::PurgeQueue> ||
     std::is_same_v<Question, admin::UndeclareQueue> ||
     std::is_same_v<Question, admin::PurgeStream> || std::is_same_v<Question, admin::DeleteStream>;
 

@@ -42,7 +42,7 @@ class WithoutEcho {
  public:
   WithoutEcho() : terminal_(tcgetattr(STDIN_FILENO, &terminal_before) == 0) {
     if (!terminal_) return;
-    struct sigaction restoring {};
+    struct sigaction restoring{};
     restoring.sa_handler = restore_terminal;
     for (std::size_t i = 0; i < kEnds.size(); ++i) sigaction(kEnds[i], &restoring, &old_[i]);
     termios quiet = terminal_before;

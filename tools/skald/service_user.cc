@@ -75,7 +75,7 @@ std::optional<gid_t> group_of_service() {
 
 FutureOwner owner_of(const std::string& directory) {
   if (geteuid() != 0) return {};
-  struct stat found {};
+  struct stat found{};
   if (stat(directory.c_str(), &found) == 0) return {true, found.st_uid, found.st_gid};
   const passwd* user = getpwnam(kUser);
   if (user == nullptr) return {};

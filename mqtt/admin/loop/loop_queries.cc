@@ -662,10 +662,8 @@ void LoopQueries::query(const PartWanted& wanted, const std::function<void(Part)
         done(part(one, wanted.resume));
     });
   }
-  change->second.done = [done,
-                         subscribes = change->second.qos.has_value()](codec::ReasonCode code) {
-    done({answer_of(code, subscribes), {}});
-  };
+  change->second.done = [done, subscribes = change->second.qos.has_value()](
+                            codec::ReasonCode code) { done({answer_of(code, subscribes), {}}); };
   if (wanted.away) return broker_.subscriptions().change(*wanted.away, std::move(change->second));
   broker::Connection* client = nullptr;
   std::string next = each(wanted.resume, [&](broker::Connection& connection) {

@@ -57,9 +57,7 @@ class AnyValue {
 };
 
 template <class T>
-concept Operation = requires {
-  T::kInfo;
-};
+concept Operation = requires { T::kInfo; };
 
 /// The parameters that every command has beside its own: what to do with its plan (plan.h).
 struct Consent {

@@ -191,7 +191,7 @@ inline std::string rates_text(const Queues& before, const Queues& now, double se
       return other.tenant == one.tenant && other.name == one.name;
     });
     if (old == before.queues.end()) continue;
-    const auto rate = [&](std::uint64_t QueueCounts::*count) {
+    const auto rate = [&](std::uint64_t QueueCounts::* count) {
       const std::uint64_t more =
           one.counts.*count - std::min(one.counts.*count, old->counts.*count);
       return std::to_string(std::llround(static_cast<double>(more) / seconds));

@@ -29,9 +29,7 @@
 namespace skald::admin {
 
 template <class T>
-concept Record = requires(T& record) {
-  record.fields();
-};
+concept Record = requires(T& record) { record.fields(); };
 
 /// A reference to a record or to any value within one. The value must outlive it.
 class FieldRef {

@@ -25,7 +25,7 @@ void add_to(ConnectsInfo& sum, const ConnectsInfo& more) { sum.connects += more.
 /// Adds up the rows with equal names, and keeps the `limit` largest; without `size`, the first by
 /// name. Returns true if it has dropped any.
 template <class Row>
-bool sum_up(std::vector<Row>& to, std::vector<Row>& from, std::uint64_t Row::*size,
+bool sum_up(std::vector<Row>& to, std::vector<Row>& from, std::uint64_t Row::* size,
             std::uint64_t limit) {
   const auto name = [](const Row& one) { return std::tie(one.tenant, one.name); };
   join(to, from, name);

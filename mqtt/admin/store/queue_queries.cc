@@ -299,8 +299,7 @@ QueuesReport report_queues(host::Store& store) {
     report.forgotten += of_streams.forgotten();
   }
   std::vector<LedQueue> led;
-  each_queue(
-      store, {}, [&](const LedQueue& one) { led.push_back(one); }, SIZE_MAX);
+  each_queue(store, {}, [&](const LedQueue& one) { led.push_back(one); }, SIZE_MAX);
   for (const LedQueue& one : led) {
     if (!one.is_declared() || !config::is_of_a_sink(one.name()))
       report.led_messages += one.state->backlog().segments().present();

@@ -49,7 +49,7 @@ void Departures::disconnected_late(const Connection& connection, bool is_clean) 
 
 void Departures::settled(std::uint64_t session) { stop_awaiting(session, &Awaiting::will); }
 
-void Departures::stop_awaiting(std::uint64_t session, bool Awaiting::*what) {
+void Departures::stop_awaiting(std::uint64_t session, bool Awaiting::* what) {
   const auto found = awaiting_.find(session);
   if (found == awaiting_.end()) return;
   found->second.*what = false;

@@ -75,7 +75,7 @@ class Departures {
   };
 
   void carry_out(std::uint64_t session, inbox::DetachSequencer::Next next);
-  void stop_awaiting(std::uint64_t session, bool Awaiting::*what);
+  void stop_awaiting(std::uint64_t session, bool Awaiting::* what);
 
   LoopState& loop_;
   InboxCalls& inbox_;

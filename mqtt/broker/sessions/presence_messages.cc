@@ -114,7 +114,7 @@ inbox::Presence presence_of(const Connection& client, std::string_view node) {
   json.open("conn_props");
   put_told(json, packet.user_properties);
   const codec::Connect usual;
-  const auto put = [&](std::string_view name, auto codec::Connect::*property) {
+  const auto put = [&](std::string_view name, auto codec::Connect::* property) {
     if (packet.*property != usual.*property) json.number(name, packet.*property);
   };
   put("Session-Expiry-Interval", &codec::Connect::session_expiry_s);

@@ -100,7 +100,7 @@ const std::string kHello = framed("hello");
 BOOST_AUTO_TEST_SUITE(admin_socket)
 
 BOOST_FIXTURE_TEST_CASE(only_its_own_user_may_connect, World) {
-  struct stat found {};
+  struct stat found{};
   BOOST_REQUIRE(stat((folder + "/ctl").c_str(), &found) == 0);
   BOOST_TEST((found.st_mode & 0777) == 0600U);
   BOOST_TEST(!address_in(std::string(200, 'x')).ok());

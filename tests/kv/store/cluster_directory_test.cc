@@ -61,7 +61,9 @@ BOOST_AUTO_TEST_CASE(members_and_removed_nodes_are_remembered) {
 
 BOOST_AUTO_TEST_CASE(a_member_without_its_file_is_refused) {
   FaultFileSystem files(1);
-  { BOOST_REQUIRE(open(files, 77)->join(kCluster).ok()); }
+  {
+    BOOST_REQUIRE(open(files, 77)->join(kCluster).ok());
+  }
   files.lose("/data/CLUSTER");
   const auto opened = DataDirectory::open(files, "/data", NodeId{78});
   BOOST_REQUIRE(!opened.ok());

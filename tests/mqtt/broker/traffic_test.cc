@@ -30,7 +30,7 @@ struct Loop {
   /// The largest first.
   std::vector<Estimate> sums(std::string_view tenant, const Grouping& by,
                              mqtt::TimeMs span_ms = 60'000,
-                             double Estimate::*size = &Estimate::events) const {
+                             double Estimate::* size = &Estimate::events) const {
     auto all = estimate(traffic.tenants().at(tenant).publishes, by, span_ms, now_ms);
     std::ranges::stable_sort(all, std::greater(), size);
     return all;

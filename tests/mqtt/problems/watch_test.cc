@@ -33,8 +33,7 @@ struct Nodes {
   };
 
   /// `each_second` adds the symptoms of the last node.
-  void pass(
-      int seconds, const std::function<void(Symptoms&)>& each_second = [](Symptoms&) {}) {
+  void pass(int seconds, const std::function<void(Symptoms&)>& each_second = [](Symptoms&) {}) {
     for (; seconds > 0; --seconds, now_ms += 1000) {
       Symptoms symptoms;
       each_second(symptoms);

@@ -13,8 +13,7 @@ using codec::QoS;
 
 void Model::apply(const Operation& operation, const Answer& answer) {
   const auto expected = [&](const auto& one) {
-    const bool needs_none = requires { one.member; }
-    || requires { one.settings; };
+    const bool needs_none = requires { one.member; } || requires { one.settings; };
     return birth_ != 0 || needs_none ? run(one, answer) : Result::no_queue;
   };
   BOOST_REQUIRE(answer.result == std::visit(expected, operation));

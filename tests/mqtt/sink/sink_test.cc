@@ -286,7 +286,7 @@ BOOST_AUTO_TEST_CASE(json_is_whole_and_not_too_deep) {
 
 BOOST_AUTO_TEST_CASE(a_wrong_key_is_named) {
   using O = config::SinkOptions;
-  const auto fault = [](std::string O::*field, const char* value) {
+  const auto fault = [](std::string O::* field, const char* value) {
     config::Options options;
     options.sinks = {{.name = "a", .filter = "#", .url = "http://far"},
                      {.name = "b", .filter = "#", .url = "http://far"}};

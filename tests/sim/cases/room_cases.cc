@@ -22,7 +22,7 @@ struct Cellar : broker::World {
     options.network_delay = 100;
     return options;
   }
-  void resize(std::uint64_t tenant::Amount::*budget, std::uint64_t bytes, std::size_t number = 1) {
+  void resize(std::uint64_t tenant::Amount::* budget, std::uint64_t bytes, std::size_t number = 1) {
     cluster.nodes[number - 1]->capacity.*budget = bytes;
     pass(kSecond);
   }

@@ -568,8 +568,8 @@ MqttConnection& MqttStage::connect(MqttSession& session, std::optional<bool> cle
 }
 
 std::string MqttStage::offline(const std::string& watcher) const {
-  const auto seen = std::ranges::find(
-      sessions_, watcher, [](const auto& one) -> const auto& { return one->client; });
+  const auto seen = std::ranges::find(sessions_, watcher,
+                                      [](const auto& one) -> const auto& { return one->client; });
   if (seen == sessions_.end()) return {};
   for (const auto& [topic, online] : devices) {
     const auto newest = (*seen)->newest.find(topic);

@@ -117,8 +117,7 @@ void Operator::await_healing() {
         std::ranges::any_of(cluster.ranges(), [](const auto& one) { return one.second.differs; });
     return std::string(differs ? "the copies of a range differ" : "");
   };
-  await(
-      "P13", [&] { return *any_member().command(compare); }, 0);
+  await("P13", [&] { return *any_member().command(compare); }, 0);
 }
 
 void Operator::await_service(MqttNode& node) {
@@ -259,8 +258,7 @@ void Operator::await_ready(const MqttNode& node) {
 }
 
 void Operator::await_balance(Micros timeout) {
-  await(
-      "balance", [this] { return imbalance(); }, timeout);
+  await("balance", [this] { return imbalance(); }, timeout);
 }
 
 void Operator::await_even(Micros timeout) {
