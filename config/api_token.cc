@@ -51,14 +51,13 @@ Status read_restrictions(std::string_view rest, ApiToken& to) {
     return {};
   }
   // A filter may have spaces, so a misplaced tenant would otherwise pass for a part of one.
-  if (!rest.starts_with(kTopicsAre) || rest.find(" tenant=") != rest.npos ||
-      rest.find(" expires=") != rest.npos)
+  if (!rest.starts_with(kTopicsAre) || rest.contains(" tenant=") || rest.contains(" expires="))
     return Error{
         "only tenant=TENANT, expires=SECONDS and topics=FILTERS may follow the hash, in this "
         "order"};
   if (!has_topics(to.role)) return Error{"only the roles publish and send can have topics"};
   rest.remove_prefix(kTopicsAre.size());
-  if (rest.find("${") != rest.npos || (to.role == Role::send && rest.find("%c") != rest.npos))
+  if (rest.contains("${") || (to.role == Role::send && rest.contains("%c")))
     return Error{"the topics of a token have no placeholders"};
   if (rest.size() > kTopicsBytesMax) return Error{"the topics have more than 1024 bytes"};
   for (std::size_t begin = 0, end = 0; begin <= rest.size(); begin = end + 1) {

@@ -116,7 +116,7 @@ void check_auth(Loaded& loaded, std::vector<std::string>& errors) {
         (is_open ? "bind it to localhost" : "set origins"));
   }
   for (const std::string& header : auth.http_headers) {
-    if (header.find(':') == std::string::npos || header.starts_with(':')) {
+    if (!header.contains(':') || header.starts_with(':')) {
       errors.push_back(place("http_headers") + ": each must be \"Name: value\"");
     }
   }

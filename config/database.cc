@@ -39,7 +39,7 @@ Result<Query> parse_query(std::string_view sql, Database::Kind kind, Query::Plac
     if (index < std::ssize(kQueryPlaceholders)) {
       query.placeholders.push_back(static_cast<Query::Placeholder>(index));
       query.texts.emplace_back();
-    } else if (is_quoted && word.find("${") != word.npos) {
+    } else if (is_quoted && word.contains("${")) {
       return Error{"a placeholder cannot be a part of a quoted text; join the parts in SQL"};
     } else if (word.starts_with("${") || begins_with_parameter(sql, kind)) {
       return Error{

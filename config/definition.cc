@@ -227,7 +227,7 @@ std::string toml_of(const Definitions& definitions) {
     std::vector<std::string_view> names;
     if (!out.empty()) out += '\n';
     if (id.kind == DefinitionKind::tenant) {
-      const bool is_bare = id.name.find('.') == std::string::npos;
+      const bool is_bare = !id.name.contains('.');
       out += "[tenant." + (is_bare ? id.name : config::quoted(id.name)) + "]\n";
       for (const auto& [key, value] : definition) names.push_back(key);
     } else {

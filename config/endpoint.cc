@@ -28,7 +28,7 @@ bool Address::is_loopback() const {
 }
 
 std::optional<Address> parse_address(std::string_view text) {
-  if (text.find('\0') != text.npos) return std::nullopt;
+  if (text.contains('\0')) return std::nullopt;
   const std::string whole(text);
   if (Address four = kMapped; inet_pton(AF_INET, whole.c_str(), &four.bits[12]) == 1) return four;
   if (Address six; inet_pton(AF_INET6, whole.c_str(), six.bits.data()) == 1) return six;
@@ -70,7 +70,7 @@ std::optional<Endpoint> parse_endpoint(std::string_view text, std::uint16_t defa
 }
 
 std::string to_string(const Endpoint& endpoint) {
-  const bool six = endpoint.host.find(':') != std::string::npos;
+  const bool six = endpoint.host.contains(':');
   return (six ? "[" + endpoint.host + "]" : endpoint.host) + ":" + std::to_string(endpoint.port);
 }
 

@@ -34,7 +34,7 @@ std::string with_sample_names(std::string_view text) {
 
 /// Returns what is wrong with the characters of a topic or filter, or null.
 const char* fault_of_characters(std::string_view sample) {
-  if (sample.find("${") != std::string_view::npos) return kOnlyTwoNames;
+  if (sample.contains("${")) return kOnlyTwoNames;
   for (const std::string_view level : pieces_of(sample, '/')) {
     if (level == "%u" || level == "%c") return kOnlyTwoNames;
   }
@@ -71,7 +71,7 @@ Result<AutoSubscription> parse_auto_subscription(std::string_view entry,
   for (std::size_t blank = 0; (blank = parsed.filter.rfind(' ')) != std::string_view::npos;) {
     const std::string_view word = parsed.filter.substr(blank + 1);
     const std::size_t equals = word.find('=');
-    if (equals == std::string_view::npos || word.find('/') != std::string_view::npos) break;
+    if (equals == std::string_view::npos || word.contains('/')) break;
     const auto* option =
         std::ranges::find(kSubscriptionOptions, word.substr(0, equals), &SubscriptionOption::name);
     if (option == std::end(kSubscriptionOptions) || word.size() != equals + 2 ||

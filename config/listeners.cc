@@ -166,7 +166,7 @@ bool overlap(const std::string& a, std::uint16_t port_a, const std::string& b,
   const auto takes = [](const std::string& all, const std::string& one) {
     if (all == one || all == "::") return true;
     if (all == kLocalhost) return one == "127.0.0.1" || one == "::1";
-    return all == "0.0.0.0" && one.find(':') == std::string::npos;  // also matches "localhost"
+    return all == "0.0.0.0" && !one.contains(':');  // also matches "localhost"
   };
   return takes(a, b) || takes(b, a);
 }

@@ -575,7 +575,7 @@ class Loader {
       errors_.push_back(origin_of("backup", "at") + ": [backup] at = " + quoted(backup.at) +
                         ": must be a time of day, such as \"02:30\"");
     }
-    if (backup.directory.find("://") != std::string::npos) {
+    if (backup.directory.contains("://")) {
       loaded_.warnings.push_back(origin_of("backup", "directory") +
                                  ": [backup] directory is a URL, so each backup will fail. Name a "
                                  "directory of this machine, and copy its files from there");

@@ -85,7 +85,7 @@ std::string nearest_section(std::string_view section) {
   for (const std::string_view known : sections) {
     const bool is_best = best.empty() || distance(section, known) < distance(section, best);
     if (is_near(section, known) && is_best) best = known;
-    if (known.find(".balancer.") != std::string_view::npos) continue;  // too many to list
+    if (known.contains(".balancer.")) continue;  // too many to list
     all.append(all.empty() ? "" : ", ").append(known);
   }
   if (!best.empty()) return "; did you mean [" + std::string(best) + "]?";

@@ -41,9 +41,8 @@ bool looks_secret(std::string_view text) {
   static constexpr std::string_view kWords[] = {"pass",  "pwd",        "secret",
                                                 "token", "credential", "key"};
   const std::string lower = lower_case(text);
-  return std::any_of(std::begin(kWords), std::end(kWords), [&lower](std::string_view word) {
-    return lower.find(word) != std::string::npos;
-  });
+  return std::any_of(std::begin(kWords), std::end(kWords),
+                     [&lower](std::string_view word) { return lower.contains(word); });
 }
 
 }  // namespace skald::config

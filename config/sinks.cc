@@ -55,7 +55,7 @@ constexpr std::pair<std::string_view, unsigned> kKeysOfSomeTypes[] = {
 bool is_word_with(std::string_view text, std::string_view others) {
   return !text.empty() && std::ranges::all_of(text, [others](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-           others.find(c) != std::string_view::npos;
+           others.contains(c);
   });
 }
 
@@ -111,7 +111,7 @@ std::optional<QueueFault> fault_of_foreign_key(const SinkOptions& sink) {
 std::optional<QueueFault> fault_of_influxdb(const SinkOptions& sink) {
   const Url url = parse_url(sink.url).value_or(Url{});
   // Another endpoint of the store could answer 2xx, and store nothing.
-  if (url.path.find("write") == std::string::npos) {
+  if (!url.path.contains("write")) {
     return QueueFault{"url",
                       "must be the write URL: /write?db=NAME, /api/v2/write?org=ORG&bucket=NAME "
                       "or /api/v3/write_lp?db=NAME"};
@@ -141,8 +141,7 @@ std::optional<QueueFault> fault_of_sink_target(const SinkOptions& sink) {
     return QueueFault{"signing_secret_file", "cannot be set together with signing_secret"};
   if (!is_word_with(sink.table, "_."))
     return QueueFault{"table", "must be TABLE or SCHEMA.TABLE, of letters, digits and _"};
-  if (sink.statement.find("$1") != std::string::npos &&
-      sink.statement.find("messages") == std::string::npos)
+  if (sink.statement.contains("$1") && !sink.statement.contains("messages"))
     return QueueFault{"statement", "has no parameters; write INSERT ... SELECT ... FROM messages"};
   if (!sink.statement.empty() && sink.table != SinkOptions{}.table)
     return QueueFault{"table", "has no effect with a statement"};

@@ -23,7 +23,7 @@ inline constexpr std::string_view kSinkTypes[] = {"http", "postgresql", "kafka",
 inline constexpr std::string_view kSinkQueue = "sink:";
 inline constexpr std::string_view kSinkDeadQueue = "dead:";
 
-inline bool is_of_a_sink(std::string_view queue) { return queue.find(':') != queue.npos; }
+inline bool is_of_a_sink(std::string_view queue) { return queue.contains(':'); }
 
 /// True if the sink's target, or its `select`, gets the metrics of Sparkplug B messages.
 bool decodes_sparkplug(const SinkOptions& sink);

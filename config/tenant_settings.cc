@@ -153,7 +153,7 @@ std::string TenantRow::text_of(std::int64_t value) const {
 }
 
 std::int64_t TenantRow::value_of(std::string_view word) const {
-  if (name.find("Bytes") != name.npos || name.ends_with("BandWidth"))
+  if (name.contains("Bytes") || name.ends_with("BandWidth"))
     return quantity_in(word, "bytes").value_or(-1);
   if (name.ends_with("Seconds") && !name.ends_with("PerSeconds"))
     return quantity_in(word, "s").value_or(-1);

@@ -82,9 +82,7 @@ class Scanner {
 
   /// True if a string may start here, as a key, a part of a dotted key, or a value. Anywhere else,
   /// the parser would read past the string's closing quote.
-  bool may_open_string() const {
-    return std::string_view("\n=[{,.").find(last_) != std::string_view::npos;
-  }
+  bool may_open_string() const { return std::string_view("\n=[{,.").contains(last_); }
 
   bool is_basic_string() const { return quote_.starts_with('"'); }
 

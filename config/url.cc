@@ -100,7 +100,7 @@ std::optional<std::string_view> Url::parameter(std::string_view name) const {
 }
 
 std::optional<Url> parse_url(const std::string& text) {
-  if (text.find('\0') != text.npos) return std::nullopt;
+  if (text.contains('\0')) return std::nullopt;
   if (text.starts_with("postgresql://") || text.starts_with("postgres://"))
     return parse_by_libpq(text);
   for (const std::string_view scheme : {"kafka://", "kafkas://"}) {

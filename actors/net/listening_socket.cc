@@ -164,7 +164,7 @@ Result<std::vector<ListeningSocket>> open_listener(const std::shared_ptr<Listene
 
 bool lacks_address(const Error& error) {
   return error.message.find(std::strerror(EADDRNOTAVAIL)) != std::string::npos ||
-         error.message.find("DNS lookup failed") != std::string::npos;  // in Cap'n Proto's words
+         error.message.contains("DNS lookup failed");  // in Cap'n Proto's words
 }
 
 void close_listening(const ListeningSocket& socket) {

@@ -51,7 +51,7 @@ std::vector<std::string> arrays_of(const sink::Rows& batch, bool has_unicode) {
     put_be16(qos, one->qos);
     sink::put_properties_json(properties, one->properties);
     const bool fits = has_unicode ||
-                      (one->payload.find("\\u") == std::string_view::npos &&
+                      (!one->payload.contains("\\u") &&
                        std::ranges::all_of(one->payload, [](unsigned char c) { return c < 0x80; }));
     const std::string_view row[] = {one->id,           time,
                                     one->topic,        one->client_id,

@@ -47,11 +47,9 @@ class LineReader {
       if (!included) folder(line);  // Mosquitto ignores a nested include_dir
     } else if (find_option(line.name) == nullptr) {
       const std::string shown = line.name.substr(0, kMaxShownBytes);
-      errors_.push_back(place + ": " + shown +
-                        ": unknown option, which might restrict access to any listener" +
-                        (shown.find('\t') == std::string::npos
-                             ? ""
-                             : "; put a space instead of the tab behind its name"));
+      errors_.push_back(
+          place + ": " + shown + ": unknown option, which might restrict access to any listener" +
+          (!shown.contains('\t') ? "" : "; put a space instead of the tab behind its name"));
     } else if (line.rest.empty()) {
       errors_.push_back(place + ": " + line.name + " has no value");
     } else {

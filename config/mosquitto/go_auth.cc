@@ -43,7 +43,7 @@ std::string without_quotes(std::string text) {
 /// Replaces the first parameter by ${username} and the second by ${access}, except in quotes and
 /// comments. Returns nullopt unless the query has exactly `count` parameters.
 std::optional<std::string> with_placeholders(std::string_view sql, int count, bool is_postgresql) {
-  if (sql.find("${") != sql.npos) return std::nullopt;
+  if (sql.contains("${")) return std::nullopt;
   std::string made;
   std::set<int> used;
   for (std::size_t length = 0; !sql.empty(); sql.remove_prefix(length)) {
@@ -160,7 +160,7 @@ class GoAuthTranslator {
 
   void sqlite() {
     const std::string path = part("source");
-    if (!path.starts_with('/') || path.find('?') != path.npos)
+    if (!path.starts_with('/') || path.contains('?'))
       refuse("sqlite_source", "write the whole path of the file, and nothing else");
     made_.keys.set("sql_url", quoted("sqlite://" + path), "go-auth's sqlite_source");
   }
@@ -171,9 +171,9 @@ class GoAuthTranslator {
     url += percent_encoded(part("user")) + ":";
     url += percent_encoded(part("password")) + "@";
     const std::string host = part("host", "localhost");
-    url += host.find(':') == host.npos ? percent_encoded(host)
-           : host.starts_with('[')     ? host
-                                       : "[" + host + "]";
+    url += !host.contains(':')     ? percent_encoded(host)
+           : host.starts_with('[') ? host
+                                   : "[" + host + "]";
     url += ":" + percent_encoded(part("port", is_postgresql ? "5432" : "3306"));
     url += "/" + percent_encoded(part("dbname"));
     is_postgresql ? postgresql_parameters() : mysql_parameters();

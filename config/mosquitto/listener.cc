@@ -190,7 +190,7 @@ class ListenerTranslator {
     if (old_.host.empty() && family.empty()) return std::string("::");
     const std::string all = family == "ipv4" ? "0.0.0.0" : "::";
     const std::string numeric = old_.host.empty() ? all : request_.resolve(old_.host);
-    const bool six = numeric.find(':') != std::string::npos;
+    const bool six = numeric.contains(':');
     if (!is_address(numeric) || family == (six ? "ipv4" : "ipv6")) {
       return Error{"no address is known for " + old_.host};
     }
@@ -259,7 +259,7 @@ class ListenerTranslator {
   void mount_point() {
     const Line* line = find("mount_point");
     if (line == nullptr) return;
-    if (line->rest.starts_with('$') || line->rest.find("${") != std::string::npos)
+    if (line->rest.starts_with('$') || line->rest.contains("${"))
       return leave_out(line, "here it cannot begin with `$`, and `${` begins a placeholder");
     set("mount_point", quoted(line->rest), line, note_of(*find_option(line->name)));
   }

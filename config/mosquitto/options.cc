@@ -351,7 +351,7 @@ std::string hint(std::string_view name) {
   if (option == nullptr) return {};
   if (name == "connection") return "; that is a [[bridge]]";
   // Give no hint for generic names such as `user` or `topic`.
-  const bool telling = !option->key.empty() || name.find('_') != std::string_view::npos;
+  const bool telling = !option->key.empty() || name.contains('_');
   if (option->group == Group::bridge || !telling) return {};
   const std::string here = place_of(*option);
   std::string text = "; Mosquitto's " + std::string(name) + ": " +

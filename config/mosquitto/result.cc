@@ -8,10 +8,9 @@ namespace skald::config::mosquitto {
 
 std::string shown(const Line& line) {
   const bool unknown = find_option(line.name)->name != line.name;
-  const bool secret =
-      unknown || line.name.ends_with("password") || line.name.ends_with("_psk") ||
-      line.name.ends_with("_kpass_sha1") ||
-      (line.name.starts_with("address") && line.rest.find('@') != std::string::npos);
+  const bool secret = unknown || line.name.ends_with("password") || line.name.ends_with("_psk") ||
+                      line.name.ends_with("_kpass_sha1") ||
+                      (line.name.starts_with("address") && line.rest.contains('@'));
   return escaped(secret ? line.name : line.name + " " + line.rest);
 }
 

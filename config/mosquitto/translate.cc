@@ -119,7 +119,7 @@ class Translator {
     std::string why = "no listener can be imported:";
     for (const Row& row : made_.rows) {
       const std::string line = "\n" + row.place + ": " + row.old + ": " + row.note;
-      if (why.find(line) == std::string::npos) why += line;
+      if (!why.contains(line)) why += line;
     }
     return Error{why};
   }
@@ -345,7 +345,7 @@ class Translator {
   void versions() {
     const OldListener& first = *old_.front();
     for (const char version : {'3', '4', '5'}) {
-      if (versions_of(first).find(version) != std::string::npos) continue;
+      if (versions_of(first).contains(version)) continue;
       set(tenant_, "[tenant.default]", std::string("MQTT") + version + "Enabled", "false",
           *find_line(first.options, "accept_protocol_versions"), "");
     }

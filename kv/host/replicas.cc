@@ -74,7 +74,7 @@ void Replicas::tell(Notice::Level level, RangeId id, const std::string& text) {
 /// In a cluster, the range's other replicas continue. A single node cannot serve without the range,
 /// so it exits. Its next start meets the entry again, and waits for an operator.
 void Replicas::report_halt(RangeId id, const std::string& why, bool has_started) {
-  const bool lacks_level = why.find("needs level") != std::string::npos;
+  const bool lacks_level = why.contains("needs level");
   const bool exits = options_.alone && (has_started || lacks_level);
   const std::string advice =
       why.ends_with(kOldLevelAdvice) ? ""

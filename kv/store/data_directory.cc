@@ -314,7 +314,7 @@ Status DataDirectory::write_list(const ListFile& list, std::vector<std::string> 
                                  std::vector<std::string>& into) {
   std::string text = std::string(list.first_line) + "\n";
   for (const std::string& line : lines) {
-    SKALD_ASSERT(line.find('\n') == std::string::npos);
+    SKALD_ASSERT(!line.contains('\n'));
     text += line + "\n";
   }
   if (Status s = replace_file(files_, path_ + list.name, sealed(std::move(text))); !s) return s;

@@ -75,7 +75,7 @@ json_t* object_schema(json_t* properties, json_t* required) {
 /// The word, or the quoted words, after "such as"; empty if there are none.
 std::string_view example_in(std::string_view help) {
   constexpr std::string_view kMark = "such as ";
-  if (help.find(kMark) == help.npos) return {};
+  if (!help.contains(kMark)) return {};
   help.remove_prefix(help.find(kMark) + kMark.size());
   if (help.starts_with('"') || help.starts_with('`'))
     return help.substr(1, help.find(help[0], 1) - 1);

@@ -329,7 +329,7 @@ Status AccountEditor::delete_user(const std::string& login, bool forgets, std::u
 }
 
 Status check_role(const std::string& name, const std::string& rules) {
-  if (!is_plain_name(name) || name == "-" || name.find(',') != std::string::npos) {
+  if (!is_plain_name(name) || name == "-" || name.contains(',')) {
     return Error{"a role's name has 1 to 1024 bytes, no comma, and no control characters"};
   }
   if (rules.size() > AccountEditor::kRulesMax)
@@ -355,7 +355,7 @@ Status AccountEditor::delete_role(const std::string& name) {
   std::string_view holder;
   table_.scan(records::key_of(Kind::user), {}, [&](std::string_view user, std::string_view value) {
     const std::string_view roles = StoredUser::decode(value).roles;
-    if (roles.find(name) != roles.npos && std::ranges::count(pieces_of(roles, ','), name) > 0) {
+    if (roles.contains(name) && std::ranges::count(pieces_of(roles, ','), name) > 0) {
       holder = user;
     }
     return holder.empty();
@@ -499,7 +499,7 @@ Status AccountEditor::add_token(const std::string& name, const std::string& role
                                 const std::string& hash, const std::string& tenant,
                                 const std::string& topics, const std::string& lasts,
                                 std::uint64_t wall_ms) {
-  if (name.find(' ') != name.npos || !config::read_api_token(name + " read " + hash)) {
+  if (name.contains(' ') || !config::read_api_token(name + " read " + hash)) {
     return Error{"a token's name has up to 64 visible ASCII characters, and no spaces"};
   }
   if (Status free = check_token_name(name); !free) return free;
@@ -519,7 +519,7 @@ Status AccountEditor::add_token(const std::string& name, const std::string& role
 }
 
 Status AccountEditor::change_token(const std::string& name, const std::string& role) {
-  if (name.find(' ') != name.npos) return about("token", name, "does not exist");
+  if (name.contains(' ')) return about("token", name, "does not exist");
   if (Status free = check_token_name(name); !free) return free;
   const std::string_view before = table_.find(records::key_of(Kind::token, name));
   const std::size_t end_of_role = before.find(' ');
@@ -528,7 +528,7 @@ Status AccountEditor::change_token(const std::string& name, const std::string& r
 }
 
 Status AccountEditor::delete_token(const std::string& name) {
-  if (name.find(' ') != std::string::npos) return about("token", name, "does not exist");
+  if (name.contains(' ')) return about("token", name, "does not exist");
   if (Status free = check_token_name(name); !free) return free;
   forget_token_use(table_, name, changes_);
   return erase(records::key_of(Kind::token, name), "token", name);

@@ -91,7 +91,7 @@ class EmqxReader {
     const std::vector<std::string> names = take_csv_line(text);
     if (std::set(names.begin(), names.end()).size() != names.size())
       return at("line", 1, "a field is named twice");
-    if (std::ranges::any_of(names, [](const auto& name) { return name.find('\r') != name.npos; }))
+    if (std::ranges::any_of(names, [](const auto& name) { return name.contains('\r'); }))
       return at("line", 1, "lines must end with LF or CR LF");
     for (std::size_t number = 2; !text.empty(); ++number) {
       const std::vector<std::string> values = take_csv_line(text);

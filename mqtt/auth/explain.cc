@@ -147,7 +147,7 @@ std::vector<std::string> rule_warnings(std::string_view text) {
   for (std::size_t i = 0; i < std::min(sets.size(), kSetsMax); ++i) {
     for (const auto list : {&RuleSet::publish, &RuleSet::subscribe, &RuleSet::receive}) {
       for (const Rule& rule : sets[i].*list) {
-        if (rule.filter.find('*') != std::string::npos)
+        if (rule.filter.contains('*'))
           lines.insert("the * in " + rule.filter +
                        " is no wildcard; write + for one level, or # for the rest");
         const auto hides = [&](const RuleSet& earlier) {
@@ -164,7 +164,7 @@ std::vector<std::string> rule_warnings(std::string_view text) {
   }
   for (const std::string typo : {"$username", "$clientid", "/{username}", "/{clientid}",
                                  " {username}", " {clientid}", "%U", "%C"}) {
-    if (text.find(typo) != text.npos)
+    if (text.contains(typo))
       lines.insert(typo.substr(typo.find_first_not_of(" /")) +
                    " is no placeholder; write %u or %c");
   }

@@ -51,7 +51,7 @@ Result<Identity> make_identity(Claims claims) {
   if (claims.user.empty() && claims.credential != kByService) {
     return Error{"the user name is empty"};
   }
-  if (claims.user.size() > kMaxUserBytes || claims.user.find('\0') != std::string::npos) {
+  if (claims.user.size() > kMaxUserBytes || claims.user.contains('\0')) {
     return Error{"the user name is longer than MQTT allows, or holds a NUL byte"};
   }
   if (claims.user == kOwnMark || claims.user == kUnrestrictedUser) {

@@ -45,7 +45,7 @@ bool is_public_der(std::string_view bytes) {
 bool is_public(std::string_view text) {
   for (const std::string_view mark : {"ssh-rsa ", "ssh-ed25519 ", "ecdsa-sha2-", "BEGIN ",
                                       "\"kty\"", "<RSAKeyValue>", "http://", "https://"}) {
-    if (text.find(mark) != std::string_view::npos) return true;
+    if (text.contains(mark)) return true;
   }
   std::string letters(text);
   std::erase_if(letters, [](char c) { return c == ' ' || c == '\r' || c == '\n' || c == '"'; });
@@ -149,7 +149,7 @@ std::size_t KeySet::size() const { return keys_.size(); }
 Result<KeySet> KeySet::of_file(std::string_view text) {
   KeySet set;
   const Json json = parse_json(text);
-  const bool is_pem = text.find(kPemBegin) != std::string_view::npos;
+  const bool is_pem = text.contains(kPemBegin);
   const Status added = json_is_object(json.get()) ? set.add_json(json.get())
                        : is_pem                   ? set.add_pem(text)
                                                   : set.add_secret(text);

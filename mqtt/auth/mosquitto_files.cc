@@ -21,7 +21,7 @@ class Lines {
       line = trimmed(rest_.substr(0, end));
       rest_.remove_prefix(end == std::string_view::npos ? rest_.size() : end + 1);
       ++number_;
-      if (line.find('\0') != std::string_view::npos) {
+      if (line.contains('\0')) {
         fail("holds a NUL byte");
       } else if (!line.empty() && line.front() != '#') {
         return true;

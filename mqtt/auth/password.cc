@@ -147,7 +147,7 @@ Result<PasswordHash> PasswordHash::parse_crypt(std::string_view text) {
   const std::string_view cost = parts.size() == 5 ? parts[2] : "";
   const std::string_view salt = parts[parts.size() - 2];
   const auto is_refused = [](char c) {  // by libxcrypt
-    return c <= ' ' || c > '~' || std::string_view("!*:;\\").find(c) != std::string_view::npos;
+    return c <= ' ' || c > '~' || std::string_view("!*:;\\").contains(c);
   };
   if (parts.back().size() != (id == '1'   ? 22U
                               : id == '6' ? 86U
@@ -373,9 +373,7 @@ PasswordHash::Match PasswordHash::matches(std::string_view password) const {
   };
   if (hash_.empty() || !derive(password, derived)) return Match::failed;
   // libxcrypt has seen only a part of such a password. For bcrypt, 72 bytes are all that counts.
-  if ((kind_ == Kind::bcrypt || kind_ == Kind::crypt) &&
-      password.find('\0') != std::string_view::npos)
-    return Match::no;
+  if ((kind_ == Kind::bcrypt || kind_ == Kind::crypt) && password.contains('\0')) return Match::no;
   if (kind_ == Kind::crypt && password.size() > compute::kCryptPasswordBytes) return Match::no;
   if (is_same()) return Match::yes;
   // Two formats have a second reading.

@@ -40,7 +40,7 @@ bool hmac_sha256(std::string_view key, std::string_view text, std::string& out) 
 std::string prepared(std::string_view password) {
   char* out = nullptr;
   const std::string text(password);
-  if (text.find('\0') != std::string::npos) return text;  // GNU SASL would drop the rest
+  if (text.contains('\0')) return text;  // GNU SASL would drop the rest
   if (gsasl_saslprep(text.c_str(), GSASL_ALLOW_UNASSIGNED, &out, nullptr) != GSASL_OK) return text;
   std::string result(out);
   gsasl_free(out);

@@ -154,7 +154,7 @@ std::string_view rule_problem(std::string_view filter, bool subscribes) {
 std::string_view placeholder_problem(std::string_view filter, bool replaces) {
   if (has_unknown_placeholder(filter))
     return "the placeholders are ${username} or %u, and ${clientid} or %c";
-  if (!replaces && filter.find("${") != std::string_view::npos)
+  if (!replaces && filter.contains("${"))
     return "this kind of rule is taken literally; only a pattern has placeholders";
   return {};
 }

@@ -186,7 +186,7 @@ class DatabaseReader {
     const std::string_view id = in.take(id_size);
     session.user = in.take(user_size);
     // For a client without a user name, Mosquitto 2.0 writes leftover bytes of an earlier client.
-    if (session.user.find('\0') != std::string::npos) session.user.clear();
+    if (session.user.contains('\0')) session.user.clear();
     if (in.failed() || id.empty()) return false;
     made.sessions[std::string(id)] = std::move(session);
     return true;

@@ -124,12 +124,12 @@ class SecurityReader {
       for (const json_t* acl : acls) {
         if (field_of(acl, "acltype") != type) continue;
         const std::string filter = field_of(acl, "topic");
-        if (trimmed(filter) != filter || filter.find('\n') != std::string::npos) {
+        if (trimmed(filter) != filter || filter.contains('\n')) {
           return Error{"a topic has a line break, or blanks around it"};
         }
-        if (filter.find("${") != std::string::npos)
+        if (filter.contains("${"))
           return Error{"a topic has ${, which begins a placeholder in Skald"};
-        if (filter.find("%c") != std::string::npos || filter.find("%u") != std::string::npos) {
+        if (filter.contains("%c") || filter.contains("%u")) {
           warnings_.insert("%c and %u stand for client id and user, as from Mosquitto 2.1 on");
         }
         const std::string verb = json_is_true(member_of(acl, "allow")) ? "allow " : "deny ";

@@ -87,7 +87,7 @@ bool is_silently_dropped(const HttpAnswer& answer, const config::SinkOptions& op
   if (!answer.has_hostname_header || options.type != config::SinkType::http) return false;
   const std::string path = path_of(options);
   return !sends_bare_payloads(options) &&
-         (path.ends_with("/write") || path.find("/api/v1/import/") != path.npos ||
+         (path.ends_with("/write") || path.contains("/api/v1/import/") ||
           (path.ends_with("/api/v1/import") && options.select.empty()));
 }
 
@@ -123,7 +123,7 @@ HttpRequest http_request(const Rows& rows, const config::SinkOptions& options) {
                                                        : kTypes[static_cast<int>(options.format)]));
   }
   if (!options.token.empty()) {
-    const bool is_v3 = path_of(options).find("/api/v3/") != std::string::npos;
+    const bool is_v3 = path_of(options).contains("/api/v3/");
     all.push_back((is_v3 ? "Authorization: Bearer " : "Authorization: Token ") + options.token);
   }
   if (sends_bare_payloads(options) && !rows.empty()) {

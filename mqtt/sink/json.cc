@@ -153,7 +153,7 @@ void put_member(std::string& out, std::string_view name, const Value& value) {
   json_writer::Members json(out);
   if (value.kind == Value::Kind::text || value.kind == Value::Kind::blob) {
     const std::size_t before = out.size();
-    if (value.kind == Value::Kind::text && value.bytes.find('\0') == std::string_view::npos &&
+    if (value.kind == Value::Kind::text && !value.bytes.contains('\0') &&
         json.text(name, value.bytes))
       return;
     out.resize(before);

@@ -33,7 +33,7 @@ bool has_field(std::string_view line, std::string_view measurement, std::string_
 }  // namespace
 
 std::vector<std::size_t> refused_lines(std::string_view answer, const Rows& lines) {
-  const auto says = [answer](std::string_view words) { return answer.find(words) != answer.npos; };
+  const auto says = [answer](std::string_view words) { return answer.contains(words); };
   const std::uint64_t dropped = number_after(answer, " dropped=");
   if (!says("partial write") || dropped > lines.size()) return {};
   std::vector<std::size_t> all(lines.size());

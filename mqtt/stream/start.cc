@@ -24,7 +24,7 @@ std::optional<std::uint64_t> time_of(std::string_view text, std::uint64_t now_ms
     return now_ms - std::min(now_ms, std::uint64_t{1000} * *age_s);
   // Abseil would also take longer years, blanks, and words for infinity.
   absl::Time time;
-  if (text.find_first_not_of("0123456789") != 4 || text.find(' ') != text.npos ||
+  if (text.find_first_not_of("0123456789") != 4 || text.contains(' ') ||
       !absl::ParseTime(absl::RFC3339_full, {text.data(), text.size()}, &time, nullptr))
     return std::nullopt;
   return node_time(absl::ToUnixMillis(time), wall);

@@ -9,7 +9,7 @@ namespace {
 Refusal check_text(std::string_view text, const Limits& limits) {
   if (text.empty()) return Refusal::empty;
   if (text.size() > limits.max_bytes) return Refusal::too_long;
-  if (text.find('\0') != std::string_view::npos) return Refusal::null_character;
+  if (text.contains('\0')) return Refusal::null_character;
   return Refusal::none;
 }
 

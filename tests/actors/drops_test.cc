@@ -38,7 +38,7 @@ BOOST_AUTO_TEST_CASE(each_reason_is_in_each_sum) {
     add_tenant_metrics(summary, metrics);
     const std::string line =
         std::string("skald_messages_dropped_total{tenant=\"t\",reason=\"") + label + "\"} 13\n";
-    BOOST_TEST(metrics.text().find(line) != std::string::npos);
+    BOOST_TEST(metrics.text().contains(line));
   }
 }
 

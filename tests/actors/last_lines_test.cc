@@ -20,7 +20,7 @@ bool is_written(const std::string& file, std::string_view line) {
   if (!skald::actors::write_last_lines()) return false;
   std::ifstream in(file);
   const std::string text{std::istreambuf_iterator<char>(in), {}};
-  return text.find(line) != std::string::npos;
+  return text.contains(line);
 }
 
 bool is_flood_written(const std::string& file) {

@@ -151,9 +151,9 @@ class LogLines final : public spdlog::sinks::base_sink<std::mutex> {
     std::unique_lock lock(lines_mutex_);
     std::size_t found = 0;
     changed_.wait_for(lock, kLong, [&] {
-      found = static_cast<std::size_t>(std::count_if(
-          lines_.begin(), lines_.end(),
-          [&text](const std::string& line) { return line.find(text) != std::string::npos; }));
+      found = static_cast<std::size_t>(
+          std::count_if(lines_.begin(), lines_.end(),
+                        [&text](const std::string& line) { return line.contains(text); }));
       return found >= count;
     });
     return found;

@@ -376,8 +376,7 @@ BOOST_FIXTURE_TEST_CASE(a_port_in_use_is_told, RpcWorld) {
   options.port = a.network->port();
   const auto opened = RpcNetwork::open(system, options);
   BOOST_REQUIRE(!opened.ok());
-  BOOST_TEST(opened.error().message.find("Address already in use") != std::string::npos,
-             opened.error().message);
+  BOOST_TEST(opened.error().message.contains("Address already in use"), opened.error().message);
 }
 
 BOOST_AUTO_TEST_SUITE_END()

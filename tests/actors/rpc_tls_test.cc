@@ -103,7 +103,7 @@ BOOST_FIXTURE_TEST_CASE(others_stay_out, TlsWorld) {
 BOOST_FIXTURE_TEST_CASE(files_that_do_not_fit_are_told_at_start, TlsWorld) {
   const Certificate own = made(tools::make_node_certificate(authority, "Test", "node1", 10));
   const auto refused = [](const Result<net::NodeCertificates>& loaded, const char* words) {
-    return !loaded && loaded.error().message.find(words) != std::string::npos;
+    return !loaded && loaded.error().message.contains(words);
   };
   BOOST_TEST(refused(load(authority, {own.certificate, "no key"}, "Test/node1"), "key_file"));
   BOOST_TEST(refused(load(authority, own, "Prod/node1"), "expected \"Prod/node1\""));

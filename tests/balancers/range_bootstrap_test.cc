@@ -193,7 +193,7 @@ BOOST_AUTO_TEST_CASE(who_founds_and_who_joins) {
     BOOST_TEST_CONTEXT(one.name << ": " << plan.waits_for) {
       BOOST_CHECK(plan.action == one.action);
       BOOST_CHECK(plan.cluster == ClusterId{one.cluster});
-      BOOST_CHECK(plan.waits_for.find(one.waits_for) != std::string::npos);
+      BOOST_CHECK(plan.waits_for.contains(one.waits_for));
       BOOST_CHECK_EQUAL(plan.waits_for.empty(), one.action != Action::kWait);
       BOOST_CHECK_EQUAL(plan.conflicts.size(), one.conflicts);
     }

@@ -283,7 +283,7 @@ BOOST_AUTO_TEST_CASE(a_lost_connection_is_a_failure_of_its_own) {
   const Outcome outcome = outcome_of(options_for(Mode::pair, QoS::at_least_once, broker));
   BOOST_TEST(outcome.closed == 4U);
   BOOST_TEST(outcome.lost > 0U);
-  BOOST_TEST(outcome.first_error.find("connection") != std::string::npos);
+  BOOST_TEST(outcome.first_error.contains("connection"));
 }
 
 BOOST_AUTO_TEST_CASE(garbage_ends_the_connection_that_sent_it) {
@@ -298,11 +298,11 @@ BOOST_AUTO_TEST_CASE(refused_clients_are_told) {
   const Outcome refused = outcome_of(options_for(Mode::pair, QoS::at_most_once, connack));
   BOOST_TEST(refused.not_connected == 8U);
   BOOST_TEST(refused.total_sent == 0U);
-  BOOST_TEST(refused.first_error.find("CONNACK with reason 5") != std::string::npos);
+  BOOST_TEST(refused.first_error.contains("CONNACK with reason 5"));
   const TestBroker suback({.suback = 0x80});
   const Outcome unsubscribed = outcome_of(options_for(Mode::pair, QoS::at_most_once, suback));
   BOOST_TEST(unsubscribed.not_connected == 4U);
-  BOOST_TEST(unsubscribed.first_error.find("SUBACK with reason 128") != std::string::npos);
+  BOOST_TEST(unsubscribed.first_error.contains("SUBACK with reason 128"));
 }
 
 BOOST_AUTO_TEST_CASE(connections_are_counted_and_held) {
@@ -369,8 +369,8 @@ BOOST_AUTO_TEST_CASE(the_command_line_tells_by_its_exit_code) {
   BOOST_TEST(command(arguments(wrong)) == 1);
   std::ifstream in(json);
   const std::string text((std::istreambuf_iterator<char>(in)), std::istreambuf_iterator<char>());
-  BOOST_TEST(text.find("\"lost\":4") != std::string::npos);
-  BOOST_TEST(text.find("\"failures\":[\"4 lost (QoS 1)\"]") != std::string::npos);
+  BOOST_TEST(text.contains("\"lost\":4"));
+  BOOST_TEST(text.contains("\"failures\":[\"4 lost (QoS 1)\"]"));
   std::remove(json.c_str());
   BOOST_TEST(command({"pair", "--help"}) == 0);
   const std::vector<std::string> bad[] = {{},

@@ -56,7 +56,7 @@ BOOST_AUTO_TEST_CASE(a_key_needs_tls_and_an_identity_and_no_certificates) {
            named, named + "psk = 'geheim'", named + "psk = '17'\nca_file = 'c'",
            "tls = true\npsk = '17'", "psk_identity = 'i'\npsk = '17'"}) {
     const Result<Loaded> loaded = testing::load_text(bridge + lines);
-    BOOST_TEST((!loaded && loaded.error().message.find("geheim") == std::string::npos), lines);
+    BOOST_TEST((!loaded && !loaded.error().message.contains("geheim")), lines);
   }
   BOOST_TEST(testing::load_text(bridge + named + "psk = '17'").ok());
 }
@@ -109,7 +109,7 @@ BOOST_AUTO_TEST_CASE(connections_of_mosquitto_become_bridges) {
 
   old.lines.push_back(line("bridge_require_ocsp", "true"));  // Skald's bridges cannot do that
   BOOST_TEST(!mosquitto::translate_bridge(old, rows).has_value());
-  BOOST_TEST(rows.back().now.find("left out") != std::string::npos);
+  BOOST_TEST(rows.back().now.contains("left out"));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

@@ -28,9 +28,7 @@ std::string outcome(const std::string& text) {
   return warnings;
 }
 
-bool contains(const std::string& text, std::string_view part) {
-  return text.find(part) != std::string::npos;
-}
+bool contains(const std::string& text, std::string_view part) { return text.contains(part); }
 
 BOOST_AUTO_TEST_CASE(endpoints) {
   const std::pair<const char*, Endpoint> good[] = {

@@ -23,9 +23,7 @@ LoadRequest from_environment(const std::string& name, const std::string& value) 
   return request;
 }
 
-bool contains(const std::string& text, std::string_view part) {
-  return text.find(part) != std::string::npos;
-}
+bool contains(const std::string& text, std::string_view part) { return text.contains(part); }
 
 std::string header(const Key& key) { return title_of(key.section) + "\n"; }
 
@@ -534,14 +532,14 @@ BOOST_AUTO_TEST_CASE(what_may_be_a_password_is_never_repeated) {
     const Result<Loaded> loaded = load(from_file(text));
     BOOST_TEST_CONTEXT(text) {
       BOOST_REQUIRE(!loaded.ok());
-      BOOST_TEST(loaded.error().message.find("hunter2") == std::string::npos);
+      BOOST_TEST(!loaded.error().message.contains("hunter2"));
     }
   }
   LoadRequest request;
   request.environment = {{"SKALD_AUTH__PASSWORD", "hunter2"}, {"SKALD_PASSWORD", "hunter2"}};
   const Result<Loaded> loaded = load(request);
   BOOST_REQUIRE(!loaded.ok());
-  BOOST_TEST(loaded.error().message.find("hunter2") == std::string::npos);
+  BOOST_TEST(!loaded.error().message.contains("hunter2"));
 }
 
 BOOST_AUTO_TEST_CASE(bad_users_and_tenants) {

@@ -132,7 +132,7 @@ std::string report_of(const std::string& text) {
   return report;
 }
 
-bool holds(const std::string& text, std::string_view part) { return text.find(part) != text.npos; }
+bool holds(const std::string& text, std::string_view part) { return text.contains(part); }
 
 BOOST_AUTO_TEST_CASE(pre_shared_keys_and_mount_points) {
   const std::string old = "psk_file /k\nlistener 8883\npsk_hint my hint\n";
@@ -412,7 +412,7 @@ BOOST_AUTO_TEST_CASE(a_value_that_is_unknown_protects) {
       request.first_version = first_version;
       const std::string made = import_of(text, request);
       const char* table = option.group == Group::bridge ? "[[bridge]]" : "[[listener]]";
-      BOOST_TEST(made.find(table) == std::string::npos, name + ": " + made);
+      BOOST_TEST(!made.contains(table), name + ": " + made);
     }
   }
 }
@@ -423,11 +423,11 @@ BOOST_AUTO_TEST_CASE(no_hint_leads_past_a_plugin) {
   first.first_version = true;
   for (const std::string& refused : {import_of(text), import_of(text, first)}) {
     BOOST_TEST(refused.starts_with(kNone), refused);
-    BOOST_TEST(refused.find("--") == std::string::npos, refused);
+    BOOST_TEST(!refused.contains("--"), refused);
   }
   // The error suggests `--from 1` only if the file may be from Mosquitto 1.x, and if that version
   // would make the import succeed.
-  BOOST_TEST(import_of("listener 2000\n").find("--from 1") != std::string::npos);
+  BOOST_TEST(import_of("listener 2000\n").contains("--from 1"));
   for (const std::string line : {"allow_anonymous false", "psk_file /k", "max_qos 1"}) {
     BOOST_TEST(import_of("listener 2000\n" + line).find("--from") == std::string::npos, line);
   }
@@ -601,9 +601,9 @@ BOOST_AUTO_TEST_CASE(no_password_is_shown) {
   BOOST_REQUIRE(made.ok());
   std::string all;
   for (const Row& row : made->rows) all += row.old + row.now + row.note;
-  BOOST_TEST(all.find("geheim") == std::string::npos);
-  BOOST_TEST(all.find("connection cloud") != std::string::npos);
-  BOOST_TEST(made->toml.find("password = \"geheim\"") != std::string::npos);
+  BOOST_TEST(!all.contains("geheim"));
+  BOOST_TEST(all.contains("connection cloud"));
+  BOOST_TEST(made->toml.contains("password = \"geheim\""));
 }
 
 BOOST_AUTO_TEST_CASE(the_documented_table_is_up_to_date) {

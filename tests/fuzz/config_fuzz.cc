@@ -43,7 +43,7 @@ void check(const std::string& input) {
   printed.file = ConfigFile{"printed.toml", print_config(*loaded)};
   const Result<Loaded> again = load(printed);
   SKALD_ASSERT(again.ok());
-  const bool hides = printed.file->text.find(kHidden) != std::string::npos;
+  const bool hides = printed.file->text.contains(kHidden);
   SKALD_ASSERT(hides || again->options == loaded->options);
 }
 

@@ -96,8 +96,7 @@ void judge(const std::vector<Rule>& rules, Dialect dialect, std::string_view top
            const Names& names, Verdict& verdict) {
   for (const Rule& rule : rules) {
     if (topic::is_shared(rule.filter)) continue;  // a group rule is not about topics
-    const bool names_user = rule.filter.find("%u") != std::string::npos ||
-                            rule.filter.find("${username}") != std::string::npos;
+    const bool names_user = rule.filter.contains("%u") || rule.filter.contains("${username}");
     if (dialect == Dialect::pattern_lines && names.user.empty() && names_user) continue;
     const Answer answer = dialect != Dialect::topic_lines      ? asks(rule, topic, names)
                           : topic::matches(rule.filter, topic) ? Answer::yes

@@ -15,8 +15,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     fuzz::fault("JSON has an end too many");
   std::string json;
   sink::put_json(json, sink::Message(bytes), {});
-  if (json.find("\\u0000") == std::string::npos && !sink::is_jsonb(json))
-    fuzz::fault("a message is no JSON");
+  if (!json.contains("\\u0000") && !sink::is_jsonb(json)) fuzz::fault("a message is no JSON");
   const config::SinkOptions options{
       .type = config::SinkType::influxdb, .tags = {"topic", "a"}, .text_fields = {"b", "value"}};
   sink::Message message(sink::Row{{}, bytes, bytes});

@@ -54,7 +54,7 @@ BOOST_AUTO_TEST_CASE(both_sides_come_to_the_same_verdict) {
       one.change(ours, theirs);
       for (const Verdict& verdict : {judge_hello(ours, theirs), judge_hello(theirs, ours)}) {
         BOOST_TEST((verdict.kind == one.expected));
-        BOOST_TEST(verdict.reason.find(one.reason) != std::string::npos, verdict.reason);
+        BOOST_TEST(verdict.reason.contains(one.reason), verdict.reason);
         BOOST_TEST(verdict.reason.empty() == (one.expected != Verdict::Kind::refuse));
       }
     }
@@ -142,8 +142,8 @@ BOOST_AUTO_TEST_CASE(only_a_node_that_is_otherwise_accepted_is_a_witness) {
   original.counters.seen[witness.node] = {4, 9};
   for (const Verdict& verdict : {judge_hello(original, witness), judge_hello(witness, original)}) {
     BOOST_TEST((verdict.kind == Verdict::Kind::refuse && !verdict.outdates_us));
-    BOOST_TEST(verdict.clones.find("10.0.0.1") != std::string::npos);
-    BOOST_TEST(verdict.clones.find("10.0.0.2") != std::string::npos);
+    BOOST_TEST(verdict.clones.contains("10.0.0.1"));
+    BOOST_TEST(verdict.clones.contains("10.0.0.2"));
   }
 }
 

@@ -176,7 +176,7 @@ void warn_of_unused_options(const CLI::App& app, const Options& options) {
       {"--subscribers", mode != Mode::pair && mode != Mode::pub, in_mode},
       {"--topic", publishes || options.filter.empty(), in_mode + " with --filter"},
       {"--topics", !conn, in_mode},
-      {"--topics", options.topic.empty() || options.topic.find("%t") != std::string::npos,
+      {"--topics", options.topic.empty() || options.topic.contains("%t"),
        "without %t in the topic"},
       {"--retain", publishes, in_mode},
       {"--more-filters", mode != Mode::sub, in_mode},

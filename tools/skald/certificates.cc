@@ -178,14 +178,14 @@ Result<Certificate> make_authority(std::string_view kind, const std::string& env
 Result<std::string> alternative_names(std::vector<std::string> hosts) {
   if (std::ranges::count(hosts, "localhost") > 0) hosts.emplace_back("127.0.0.1");
   const auto fits_a_name = [](unsigned char c) {
-    return std::isalnum(c) != 0 || std::string_view("-_.*").find(c) != std::string_view::npos;
+    return std::isalnum(c) != 0 || std::string_view("-_.*").contains(c);
   };
   std::string names, addresses;
   std::set<std::string> seen;
   for (const std::string& host : hosts) {
     if (!seen.insert(host).second) continue;
     in6_addr bytes{};
-    if (inet_pton(host.find(':') == host.npos ? AF_INET : AF_INET6, host.c_str(), &bytes) == 1) {
+    if (inet_pton(!host.contains(':') ? AF_INET : AF_INET6, host.c_str(), &bytes) == 1) {
       names += ",IP:" + host;
       addresses += ",DNS:" + host;
     } else if (std::ranges::all_of(host, fits_a_name) &&

@@ -13,7 +13,7 @@ namespace skald::tools {
 inline std::size_t command_in(const std::vector<std::string>& words) {
   std::size_t at = 0;
   while (at < words.size() && words[at].starts_with('-'))
-    at += words[at] == "--json" || words[at].find('=') != std::string::npos ? 1 : 2;
+    at += words[at] == "--json" || words[at].contains('=') ? 1 : 2;
   return at;
 }
 

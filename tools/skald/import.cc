@@ -132,7 +132,7 @@ Status check(const std::string& name, const old::Translation& made) {
   const auto listed = config::read_account_file(passwords);
   const auto accounts = auth::parse_password_file(passwords, listed ? *listed : std::string());
   for (const auth::Account& account : accounts ? *accounts : std::vector<auth::Account>()) {
-    if (account.login.find('/') == std::string::npos) continue;
+    if (!account.login.contains('/')) continue;
     warnings.push_back(account.origin + ": " + account.login + " is a user of the tenant " +
                        account.identity->tenant + " here, and is isolated from other tenants");
   }

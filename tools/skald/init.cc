@@ -61,7 +61,7 @@ Result<config::Options> options_in(const NodeFile& node) {
 
 bool is_init_word(const std::string& text, std::string_view marks) {
   return !text.empty() && std::ranges::all_of(text, [marks](char c) {
-    return std::isalnum(static_cast<unsigned char>(c)) != 0 || marks.find(c) != marks.npos;
+    return std::isalnum(static_cast<unsigned char>(c)) != 0 || marks.contains(c);
   });
 }
 

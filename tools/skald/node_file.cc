@@ -77,7 +77,7 @@ std::string home_of(const NodeFile& node) {
 
 std::string bind_of(const NodeFile& node) {
   if (node.is_local()) return "127.0.0.1";
-  return node.host.find(':') == std::string::npos ? "0.0.0.0" : "::";
+  return !node.host.contains(':') ? "0.0.0.0" : "::";
 }
 
 std::string cluster_host_of(const NodeFile& node) {
@@ -114,7 +114,7 @@ keep = 7
 )";
 
 std::string bracketed(const std::string& host) {
-  return host.find(':') == host.npos ? host : "[" + host + "]";
+  return !host.contains(':') ? host : "[" + host + "]";
 }
 
 std::string NodeFile::seed() const {

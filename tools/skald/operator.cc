@@ -83,7 +83,7 @@ CLI::Option* add_list(CLI::App& line, const std::string& word,
       .add_option_function<std::vector<std::string>>(word, take, "NAME=VALUE; may be repeated")
       ->allow_extra_args(false)
       ->check([](const std::string& one) {
-        return std::string(one.find('=') == std::string::npos ? "it must be NAME=VALUE" : "");
+        return std::string(!one.contains('=') ? "it must be NAME=VALUE" : "");
       });
 }
 

@@ -8,7 +8,7 @@
 namespace skald::admin {
 
 std::string address_text(const std::string& address, std::uint16_t port) {
-  const bool v6 = address.find(':') != std::string::npos;
+  const bool v6 = address.contains(':');
   return (v6 ? "[" + address + "]" : address) + ":" + std::to_string(port);
 }
 

@@ -56,7 +56,7 @@ bool Connection::subscribe_automatically() {
           {std::move(*filter),
            {static_cast<codec::QoS>(entry.qos), entry.no_local != 0, entry.retain_as_published != 0,
             static_cast<codec::RetainHandling>(entry.retain_handling)}});
-    } else if (!identity()->user.empty() || text.find("${username}") == std::string::npos) {
+    } else if (!identity()->user.empty() || !text.contains("${username}")) {
       skipped.push_back(entry.filter);
     }
   }

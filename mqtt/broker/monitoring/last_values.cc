@@ -66,7 +66,7 @@ std::vector<const LastValues::Value*> LastValues::find(std::string_view tenant, 
   std::vector<const Value*> found;
   visit(tenant, {}, {}, [&](const Value& one) {
     if ((!query.client_id.empty() && one.client_id != query.client_id) ||
-        one.topic.starts_with('$') || one.topic.find(query.contains) == std::string::npos ||
+        one.topic.starts_with('$') || !one.topic.contains(query.contains) ||
         !topic::matches(query.filter, one.topic))
       return true;
     if (found.empty() || found.back()->topic != one.topic) found.push_back(&one);

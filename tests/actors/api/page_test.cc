@@ -14,8 +14,8 @@ BOOST_AUTO_TEST_CASE(files_have_types_and_a_policy) {
   const auto index = page_response("/");
   BOOST_REQUIRE(index.has_value());
   BOOST_TEST(index->type == "text/html; charset=utf-8");
-  BOOST_TEST(index->headers.find("default-src 'none'") != std::string::npos);
-  BOOST_TEST(index->headers.find("unsafe") == std::string::npos);
+  BOOST_TEST(index->headers.contains("default-src 'none'"));
+  BOOST_TEST(!index->headers.contains("unsafe"));
   BOOST_TEST(page_response("/chart.js").has_value());
   BOOST_TEST(!page_response("/../skald.toml").has_value());
   BOOST_TEST(!page_response("").has_value());
@@ -27,7 +27,7 @@ BOOST_AUTO_TEST_CASE(nothing_is_inline_and_text_never_becomes_markup) {
     if (file.path == "/site.js") continue;  // only the address of the documentation, for links
     for (const char* word : {"innerHTML", "outerHTML", "insertAdjacentHTML", "document.write",
                              "eval(", " style=", "<style", "https://"}) {
-      BOOST_TEST(file.text.find(word) == std::string::npos, file.path << " has " << word);
+      BOOST_TEST(!file.text.contains(word), file.path << " has " << word);
     }
   }
 }

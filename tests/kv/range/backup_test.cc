@@ -97,10 +97,8 @@ BOOST_AUTO_TEST_CASE(blocks_have_their_place) {
 }
 
 BOOST_AUTO_TEST_CASE(files_of_others_are_told_apart) {
-  BOOST_TEST(read_all("skald-backup 2\n...").error().message.find("later release") !=
-             std::string::npos);
-  BOOST_TEST(read_all("PK\x03\x04").error().message.find("not a Skald backup") !=
-             std::string::npos);
+  BOOST_TEST(read_all("skald-backup 2\n...").error().message.contains("later release"));
+  BOOST_TEST(read_all("PK\x03\x04").error().message.contains("not a Skald backup"));
 }
 
 BOOST_AUTO_TEST_CASE(ranges_cover_all_keys_or_not) {

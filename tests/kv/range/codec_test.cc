@@ -31,7 +31,7 @@ BOOST_AUTO_TEST_CASE(descriptors_survive_their_codec_and_damage_is_refused) {
   }
   std::string newer = bytes;
   newer[0] = 2;
-  BOOST_CHECK(decode_descriptor(newer).error().message.find("newer") != std::string::npos);
+  BOOST_CHECK(decode_descriptor(newer).error().message.contains("newer"));
 }
 
 BOOST_AUTO_TEST_CASE(roles_and_raft_configurations_are_one_to_one) {

@@ -161,7 +161,7 @@ BOOST_AUTO_TEST_CASE(damaged_pieces_are_refused_or_read) {
   }
   Stored newer = stored;
   newer.pieces.begin()->second[0] = 2;
-  BOOST_CHECK(newer.load().error().message.find("newer") != std::string::npos);
+  BOOST_CHECK(newer.load().error().message.contains("newer"));
   stored.pieces.erase(stored.pieces.rbegin()->first.substr(0, 21) + '\5');
   BOOST_CHECK(!stored.load().ok());
 }

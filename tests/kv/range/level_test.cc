@@ -120,7 +120,7 @@ BOOST_FIXTURE_TEST_CASE(an_older_release_does_not_start_on_newer_data, Releases)
   write_and_cut_logs(kNewer);
   restart(1, kOlder);
   BOOST_REQUIRE(!cluster.node(1).started.ok());
-  BOOST_TEST(cluster.node(1).started.error().message.find("later release") != std::string::npos);
+  BOOST_TEST(cluster.node(1).started.error().message.contains("later release"));
   for (const std::uint64_t store : {1U, 3U}) restart(store, kNewer);
   expect_all_writes_everywhere();
 }
@@ -132,7 +132,7 @@ BOOST_FIXTURE_TEST_CASE(an_older_release_does_not_start_on_a_newer_log, Releases
   BOOST_REQUIRE(replica(3).descriptor().level == kOlder);
   restart(3, kOlder);
   BOOST_REQUIRE(!cluster.node(3).started.ok());
-  BOOST_TEST(cluster.node(3).started.error().message.find("later release") != std::string::npos);
+  BOOST_TEST(cluster.node(3).started.error().message.contains("later release"));
 }
 
 BOOST_FIXTURE_TEST_CASE(a_reply_tells_a_sender_of_the_raised_level, Releases) {

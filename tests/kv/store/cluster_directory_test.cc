@@ -67,7 +67,7 @@ BOOST_AUTO_TEST_CASE(a_member_without_its_file_is_refused) {
   files.lose("/data/CLUSTER");
   const auto opened = DataDirectory::open(files, "/data", NodeId{78});
   BOOST_REQUIRE(!opened.ok());
-  BOOST_CHECK(opened.error().message.find("/data/CLUSTER") != std::string::npos);
+  BOOST_CHECK(opened.error().message.contains("/data/CLUSTER"));
 }
 
 /// Cuts the power at each file system call of a founding in turn, and again within the first 17

@@ -130,9 +130,7 @@ std::pair<LogDump, std::string> make_node(FaultFileSystem& files) {
   return must(whole(node));
 }
 
-bool contains(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
-}
+bool contains(const std::string& text, const std::string& part) { return text.contains(part); }
 
 BOOST_AUTO_TEST_CASE(crc32c_is_castagnoli) {
   BOOST_TEST(crc32c("123456789") == 0xe3069283U);

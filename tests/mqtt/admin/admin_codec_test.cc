@@ -145,7 +145,7 @@ BOOST_AUTO_TEST_CASE(json_has_ids_as_in_the_log) {
   BOOST_TEST(text.find(R"("epoch": 86400000)") != std::string::npos);
   ClusterStatus status;
   status.waits = {"\xff"};  // invalid UTF-8, which a peer could send
-  BOOST_TEST(json_of(Answer(status)).find("not UTF-8") != std::string::npos);
+  BOOST_TEST(json_of(Answer(status)).contains("not UTF-8"));
   BOOST_TEST(json_of(Answer(status)).find(R"("cluster": null)") != std::string::npos);
 }
 

@@ -45,8 +45,8 @@ BOOST_AUTO_TEST_CASE(nodes) {
   BOOST_TEST(text.starts_with("NODE              ID                ADDRESS  STATE        "));
   BOOST_TEST(text.find("node1             00000000000000a1  h1:1     this node              "
                        "1970-01-02 00:00:00\n") != std::string::npos);
-  BOOST_TEST(text.find("node2             00000000000000a2  h2:1     silent for 1 min 12 s  -\n") !=
-             std::string::npos);
+  BOOST_TEST(
+      text.contains("node2             00000000000000a2  h2:1     silent for 1 min 12 s  -\n"));
   BOOST_TEST(
       text.ends_with("00000000000000a3  00000000000000a3  -        not heard yet          "
                      "-\n"));
@@ -54,9 +54,9 @@ BOOST_AUTO_TEST_CASE(nodes) {
 
 BOOST_AUTO_TEST_CASE(ranges) {
   const std::string text = ranges_text(three_nodes());
-  BOOST_TEST(text.find("4.1    node1   00000000000000a3, node1, node2") != std::string::npos);
-  BOOST_TEST(text.find("90      10  3.0 MiB\n") != std::string::npos);
-  BOOST_TEST(text.find("0.0    -       node2") != std::string::npos);
+  BOOST_TEST(text.contains("4.1    node1   00000000000000a3, node1, node2"));
+  BOOST_TEST(text.contains("90      10  3.0 MiB\n"));
+  BOOST_TEST(text.contains("0.0    -       node2"));
 }
 
 BOOST_AUTO_TEST_CASE(nodes_with_one_name_are_told_apart) {
@@ -65,19 +65,18 @@ BOOST_AUTO_TEST_CASE(nodes_with_one_name_are_told_apart) {
   status.nodes.push_back({successor, "node2", "h2:1", true, 0, {}});
   BOOST_TEST(name_of(status, successor) == "node2/beef");
   BOOST_TEST(find_node(status, "node2/beef")->value == successor.value);
-  BOOST_TEST(find_node(status, "node2").error().message.find("a2, silent for") !=
-             std::string::npos);
+  BOOST_TEST(find_node(status, "node2").error().message.contains("a2, silent for"));
 }
 
 BOOST_AUTO_TEST_CASE(status_names_what_the_node_waits_for) {
   ClusterStatus status = three_nodes();
-  BOOST_TEST(status_text(status).find("clients   served\n") != std::string::npos);
-  BOOST_TEST(status_text(status).find("2, 1 with a leader, 1 led here") != std::string::npos);
-  BOOST_TEST(status_text(status).find("up 2 h 5 min") != std::string::npos);
+  BOOST_TEST(status_text(status).contains("clients   served\n"));
+  BOOST_TEST(status_text(status).contains("2, 1 with a leader, 1 led here"));
+  BOOST_TEST(status_text(status).contains("up 2 h 5 min"));
   status.waits = {"waiting\x1b[31m for node2"};  // escape sequences must not reach the terminal
-  BOOST_TEST(status_text(status).find("waiting\\u001B[31m for node2") != std::string::npos);
+  BOOST_TEST(status_text(status).contains("waiting\\u001B[31m for node2"));
   status.balancers_off = {"inbox.range_leader"};
-  BOOST_TEST(status_text(status).find("range_leader is switched off") != std::string::npos);
+  BOOST_TEST(status_text(status).contains("range_leader is switched off"));
   status.problems.emplace_back().kind = "bridge_failing";
   BOOST_TEST(status_text(status).find("bridge_failing") < status_text(status).find('\n'));
 }
@@ -87,12 +86,11 @@ BOOST_AUTO_TEST_CASE(nodes_are_found_by_name_address_or_id) {
   for (const char* word : {"node2", "h2:1", "00000000000000a2"}) {
     BOOST_TEST((*find_node(status, word) == kTwo));
   }
-  BOOST_TEST(find_node(status, "node9").error().message.find("there are:\n  node1") !=
-             std::string::npos);
+  BOOST_TEST(find_node(status, "node9").error().message.contains("there are:\n  node1"));
   BOOST_TEST(!find_node(status, "0000").ok());  // ambiguous: all node ids begin like this
   BOOST_TEST(!find_node(status, "").ok());
   status.nodes[1].name = "node1";  // a new node has the name of a dead one
-  BOOST_TEST(find_node(status, "node1").error().message.find("by its id") != std::string::npos);
+  BOOST_TEST(find_node(status, "node1").error().message.contains("by its id"));
 }
 
 BOOST_AUTO_TEST_CASE(ranges_that_lost_their_quorum) {
@@ -131,8 +129,7 @@ BOOST_AUTO_TEST_CASE(ranges_are_found_by_their_ids) {
 BOOST_AUTO_TEST_CASE(a_halted_copy_is_named) {
   ClusterStatus status = three_nodes();
   status.ranges[0].halted = "entry 91 cannot be read";
-  BOOST_TEST(ranges_text(status).find("0000000000000001 is halted on this node: entry 91") !=
-             std::string::npos);
+  BOOST_TEST(ranges_text(status).contains("0000000000000001 is halted on this node: entry 91"));
 }
 
 BOOST_AUTO_TEST_SUITE_END()

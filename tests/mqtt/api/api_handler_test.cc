@@ -198,7 +198,7 @@ BOOST_AUTO_TEST_CASE(only_answers_that_are_redacted_have_payloads) {
 BOOST_AUTO_TEST_CASE(the_document_has_every_operation) {
   for (const admin::Descriptor& one : operations()) {
     const std::string id = "\"operationId\": \"" + std::string(one.name) + "\"";
-    BOOST_TEST(openapi_document().find(id) != std::string::npos, id);
+    BOOST_TEST(openapi_document().contains(id), id);
   }
 }
 

@@ -143,7 +143,7 @@ BOOST_AUTO_TEST_CASE(base64_both_ways) {
     BOOST_TEST(base64(plain, true) == text);
     BOOST_TEST(from_base64(text).value_or("?") == plain);
     const std::string unpadded = base64(plain, false);
-    BOOST_TEST(unpadded.find('=') == std::string::npos);
+    BOOST_TEST(!unpadded.contains('='));
     BOOST_TEST(from_base64(unpadded).value_or("?") == plain);
   }
   for (const std::string_view bad : {"Z", "Zg=", "Z===", "Zg==Zg==", "Zh==", "Z g=", "Zm9v\n",

@@ -72,7 +72,7 @@ BOOST_AUTO_TEST_CASE(group_rules_hold_under_every_spelling) {
   for (const auto& [rules, subscription, allowed] : cases) {
     for (const std::string_view written : topic::kSharedPrefixes) {
       std::string text = rules;
-      while (text.find('@') != text.npos) text.replace(text.find('@'), 1, written);
+      while (text.contains('@')) text.replace(text.find('@'), 1, written);
       for (const std::string_view prefix : topic::kSharedPrefixes)
         BOOST_TEST(
             role_allows(text, Action::subscribe, std::string(prefix) + subscription) == allowed,
@@ -148,7 +148,7 @@ BOOST_AUTO_TEST_CASE(filters_relate_as_the_topics_they_match) {
         BOOST_TEST(overlaps(a, b) == common);
         // covers() may wrongly return false, but must never wrongly return true.
         if (covers(a, b)) BOOST_TEST(all);
-        if (a.find('#') == std::string::npos && b.find('#') == std::string::npos) {
+        if (!a.contains('#') && !b.contains('#')) {
           BOOST_TEST(covers(a, b) == all);
         }
       }
@@ -340,9 +340,9 @@ BOOST_AUTO_TEST_CASE(bad_files_are_refused_whole_with_their_lines) {
   BOOST_REQUIRE(!acl.ok());
   for (const std::string_view part :
        {"acl:2: access", "acl:3: missing", "acl:5: topic", "acl:6: must begin", "acl:7: missing"}) {
-    BOOST_TEST(acl.error().message.find(part) != std::string::npos);
+    BOOST_TEST(acl.error().message.contains(part));
   }
-  BOOST_TEST(acl.error().message.find("acl:8") == std::string::npos);
+  BOOST_TEST(!acl.error().message.contains("acl:8"));
   BOOST_TEST(!parse_acl_file("acl", "topic read a\0b"sv).ok());
   const auto hash = PasswordHash::pbkdf2("x", "salt", 5)->text();
   const Result<std::vector<Account>> good =
@@ -359,9 +359,9 @@ BOOST_AUTO_TEST_CASE(bad_files_are_refused_whole_with_their_lines) {
   for (int line = 1; line <= 7; ++line) {
     BOOST_TEST(bad.error().message.find("pw:" + std::to_string(line) + ": ") != std::string::npos);
   }
-  BOOST_TEST(bad.error().message.find("pw:8") == std::string::npos);
+  BOOST_TEST(!bad.error().message.contains("pw:8"));
   // The error must not quote the invalid line, which may hold a password.
-  BOOST_TEST(bad.error().message.find("plain") == std::string::npos);
+  BOOST_TEST(!bad.error().message.contains("plain"));
 }
 
 }  // namespace

@@ -88,7 +88,7 @@ BOOST_AUTO_TEST_CASE(names_without_keys) {
   BOOST_TEST((log_in("nobody", "sesame", &one) == Result::refused));
   BOOST_TEST((log_in("nobody", "sesame", &two) == Result::refused));
   BOOST_TEST(one == two);
-  BOOST_TEST(one.find(",i=4096") != std::string::npos);
+  BOOST_TEST(one.contains(",i=4096"));
 }
 
 BOOST_AUTO_TEST_CASE(damaged_steps) {

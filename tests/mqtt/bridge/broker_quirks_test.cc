@@ -26,7 +26,7 @@ Texts topics_at(const FakeBroker& broker) {
 
 bool has_trouble(World& world, const std::string& part) {
   for (const std::string& line : world.bridge().troubles()) {
-    if (line.find(part) != std::string::npos) return true;
+    if (line.contains(part)) return true;
   }
   return false;
 }

@@ -48,7 +48,7 @@ void for_all_lines(int most, Test test) {
     if (cell / 4 % 2 == 0) world.brokers[Side::remote].newest = Version::v311;
     BOOST_TEST_INFO_SCOPE(line << ", from " << name_of(side) << ", cell " << cell);
     world.settle();
-    test(world, side, qos, line.find("both") != std::string::npos);
+    test(world, side, qos, line.contains("both"));
   }
 }
 

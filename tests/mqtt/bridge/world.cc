@@ -144,8 +144,8 @@ void World::pass(std::uint64_t ms) {
 }
 
 bool World::logged(const std::string& part) const {
-  return std::ranges::any_of(
-      lines, [&part](const LogLine& line) { return line.text.find(part) != std::string::npos; });
+  return std::ranges::any_of(lines,
+                             [&part](const LogLine& line) { return line.text.contains(part); });
 }
 
 void World::settle() {

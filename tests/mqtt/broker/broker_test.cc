@@ -17,8 +17,7 @@ std::size_t delivered(const World& world, const std::string& topic) {
   std::size_t n = 0;
   std::istringstream lines(world.stage.history.text());
   for (std::string line; std::getline(lines, line);) {
-    n += line.find(" deliver ") != std::string::npos &&
-         line.find(" t=" + topic + " ") != std::string::npos;
+    n += line.contains(" deliver ") && line.find(" t=" + topic + " ") != std::string::npos;
   }
   return n;
 }

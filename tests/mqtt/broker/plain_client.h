@@ -73,8 +73,8 @@ class PlainClient final : public sim::MqttClientEnd {
   void close() { node_.close(socket_, false); }
   /// The number of received messages with this text in their topic.
   std::size_t count(std::string_view text) const {
-    return std::ranges::count_if(
-        topics, [text](const std::string& one) { return one.find(text) != one.npos; });
+    return std::ranges::count_if(topics,
+                                 [text](const std::string& one) { return one.contains(text); });
   }
 
   bool hangs = false;  ///< only acknowledge() answers messages

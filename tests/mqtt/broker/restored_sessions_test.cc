@@ -176,7 +176,7 @@ BOOST_AUTO_TEST_CASE(a_filter_from_before_the_first_release_is_refused_by_name) 
     if (const Status taken = sessions.take({key, value}, out); !taken)
       errors += taken.error().message;
   }
-  BOOST_TEST(errors.find("unreadable subscription, to $queue/#") != std::string::npos, errors);
+  BOOST_TEST(errors.contains("unreadable subscription, to $queue/#"), errors);
 }
 
 BOOST_AUTO_TEST_CASE(claims_of_qos_1_return_and_those_of_qos_2_are_handed_over) {

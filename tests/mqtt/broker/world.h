@@ -116,7 +116,7 @@ struct World {
     std::istringstream lines(stage.history.text());
     for (std::string line; std::getline(lines, line);) {
       const std::size_t at = line.find(start);
-      if (at == std::string::npos || line.find(with) == std::string::npos) continue;
+      if (at == std::string::npos || !line.contains(with)) continue;
       numbers.push_back(std::stoull(line.substr(at + start.size())));
     }
     return numbers;

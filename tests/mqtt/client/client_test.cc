@@ -109,7 +109,7 @@ BOOST_AUTO_TEST_CASE(a_view_shows_messages_and_keeps_its_connection_alive) {
   std::vector<std::string> shown;
   Run run(follow(shown));
   run.receive(connack());
-  BOOST_TEST(run.task.output().find("a/#") != std::string::npos);
+  BOOST_TEST(run.task.output().contains("a/#"));
   run.task.output().clear();
   const std::string bytes = suback(ReasonCode::success) + message("one") + message("two");
   run.receive(bytes.substr(0, 10));

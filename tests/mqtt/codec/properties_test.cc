@@ -104,7 +104,7 @@ BOOST_AUTO_TEST_CASE(each_property_in_each_packet) {
                 : "";
         const bool known = row != rows.end();
         const std::string one = static_cast<char>(id) + (known ? row->value : "\0"s);
-        const bool allowed = known && row->places.find(place) != std::string::npos;
+        const bool allowed = known && row->places.contains(place);
         const std::string once = outcome(packet_with(place, method + one));
         const std::string twice = outcome(packet_with(place, method + one + one));
         if (!allowed) {

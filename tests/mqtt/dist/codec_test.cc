@@ -45,7 +45,7 @@ BOOST_AUTO_TEST_CASE(commands) {
     newer[0] = 2;
     const Result<Command> refused = decode_command(newer);
     BOOST_REQUIRE(!refused.ok());
-    BOOST_CHECK(refused.error().message.find("newer") != std::string::npos);
+    BOOST_CHECK(refused.error().message.contains("newer"));
   }
 }
 

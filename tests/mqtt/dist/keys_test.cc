@@ -63,7 +63,7 @@ BOOST_AUTO_TEST_CASE(round_trips_and_truncations) {
     newer[0] = 100;
     const Result<Route> refused = decode_route(key, newer);
     BOOST_REQUIRE(!refused.ok());
-    BOOST_CHECK(refused.error().message.find("newer") != std::string::npos);
+    BOOST_CHECK(refused.error().message.contains("newer"));
   }
 }
 

@@ -219,7 +219,7 @@ BOOST_AUTO_TEST_CASE(no_beginning_of_a_command_is_a_command) {
   newer[0] = static_cast<char>(encoded[0] + kLevelNow);
   const auto refused = decode_command(newer);
   BOOST_REQUIRE(!refused.ok());
-  BOOST_TEST(refused.error().message.find("newer release") != std::string::npos);
+  BOOST_TEST(refused.error().message.contains("newer release"));
 }
 
 BOOST_AUTO_TEST_CASE(what_there_is_room_for) {

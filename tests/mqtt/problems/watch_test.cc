@@ -132,7 +132,7 @@ BOOST_FIXTURE_TEST_CASE(many_troubled_tenants_hide_no_other_and_cost_little_goss
     const std::string& report = nodes[2].entries["watch.problems"];
     if (std::exchange(last, report) != report) bytes += report.size();
   });
-  BOOST_TEST(list().find("(tenant zed)") != std::string::npos);
+  BOOST_TEST(list().contains("(tenant zed)"));
   BOOST_TEST(bytes < 200'000 * Watch::kBytesPerMs + Watch::kReportBytes);
 }
 
@@ -155,7 +155,7 @@ BOOST_FIXTURE_TEST_CASE(the_view_of_a_node_without_a_lease_counts_only_if_none_h
     });
     for (Node& one : nodes) one.readings.has_lease = true;
     pass(60);
-    BOOST_TEST((told.find("+inbox") == told.npos) == have_others_one, told);
+    BOOST_TEST((!told.contains("+inbox")) == have_others_one, told);
   }
 }
 

@@ -201,7 +201,7 @@ BOOST_AUTO_TEST_CASE(reason_strings_only_where_they_fit) {
     const std::string bytes = testing::take_bytes(peer.session.output());
     BOOST_TEST(bytes.size() <= maximum);
     if (maximum >= 10) BOOST_TEST(!bytes.empty());
-    if (maximum == 1000) BOOST_TEST(bytes.find("a reason of some") != std::string::npos);
+    if (maximum == 1000) BOOST_TEST(bytes.contains("a reason of some"));
     // A client whose Maximum Packet Size is too small for CONNACK or SUBACK is closed, not left
     // waiting.
     Peer second(workspace, Version::v5);

@@ -62,7 +62,7 @@ BOOST_AUTO_TEST_CASE(a_statement_with_protobuf_needs_a_whole_descriptor_set) {
   const std::string sql = "SELECT protobuf(payload, 'a.B') AS b FROM messages";
   BOOST_TEST(Select::prepare(sql, example_types()).ok());
   for (const std::string& set : {std::string(), std::string("a.pb"), example_types(false)})
-    BOOST_TEST(Select::prepare(sql, set).error().message.find("`descriptor_set`") != set.npos);
+    BOOST_TEST(Select::prepare(sql, set).error().message.contains("`descriptor_set`"));
 }
 
 }  // namespace skald::sink::decoders_test

@@ -58,9 +58,7 @@ std::string lines(std::string_view payload, SinkOptions options = {},
   return text;
 }
 
-bool has_part(const std::string& text, std::string_view part) {
-  return text.find(part) != text.npos;
-}
+bool has_part(const std::string& text, std::string_view part) { return text.contains(part); }
 
 BOOST_AUTO_TEST_CASE(messages_has_the_columns_of_the_postgresql_sink) {
   Row row = row_with("{\"a\":\n1}");

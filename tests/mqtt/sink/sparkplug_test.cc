@@ -152,7 +152,7 @@ BOOST_FIXTURE_TEST_CASE(a_certificate_replaces_a_lost_birth_from_its_time_on, Pl
 BOOST_FIXTURE_TEST_CASE(births_hold_no_values_and_the_unused_ones_go_at_the_limit, Plant) {
   rows("NBIRTH/busy", named("a") + field(2, field(Tag::name, "operator") + field(Tag::type, 12) +
                                                 field(Tag::string_value, "Alice")));
-  BOOST_TEST(changes.at(0).value.find("operator") != std::string::npos);
+  BOOST_TEST(changes.at(0).value.contains("operator"));
   BOOST_TEST(changes.at(0).value.find("Alice") == std::string::npos);
   for (int n = 0; n < 100; ++n) {
     rows("NBIRTH/" + std::to_string(n), named(std::string(1000, 'x')));

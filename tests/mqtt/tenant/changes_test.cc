@@ -16,8 +16,8 @@ BOOST_AUTO_TEST_CASE(names_and_values_are_checked) {
   // MinSendPerSec is a known name, but is refused because it has no effect.
   for (const char* wrong : {"", "totalconnections", "MinSendPerSec"}) {
     const std::string why = find_limit(wrong).error().message;
-    BOOST_TEST(why.find("MaxTopicLevels, ") != std::string::npos, why);
-    BOOST_TEST(why.find("MaxResendTimes") == std::string::npos, why);
+    BOOST_TEST(why.contains("MaxTopicLevels, "), why);
+    BOOST_TEST(!why.contains("MaxResendTimes"), why);
   }
   BOOST_TEST(*limit_value(TenantKey::total_connections, "7") == 7);
   BOOST_TEST(*limit_value(TenantKey::retain_enabled, "false") == 0);

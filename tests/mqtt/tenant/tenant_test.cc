@@ -67,10 +67,10 @@ BOOST_AUTO_TEST_CASE(what_has_no_effect_is_told) {
   BOOST_REQUIRE(lines.size() == 1U);
   for (const char* name : {"NoLWTWhenServerShuttingDown", "ByPassPermCheckError", "MaxResendTimes",
                            "ResendTimeoutSeconds", "MinSendPerSec", "[tenant.b]"}) {
-    BOOST_TEST(lines[0].find(name) != std::string::npos);
+    BOOST_TEST(lines[0].contains(name));
   }
-  BOOST_TEST(lines[0].find("InBoundBandWidth") == std::string::npos);
-  BOOST_TEST(lines[0].find("MaxTopicLevels") == std::string::npos);
+  BOOST_TEST(!lines[0].contains("InBoundBandWidth"));
+  BOOST_TEST(!lines[0].contains("MaxTopicLevels"));
 }
 
 BOOST_AUTO_TEST_CASE(amounts_are_taken_and_given_back) {

@@ -14,7 +14,7 @@ namespace {
 constexpr sim::Micros kStep = 250 * sim::kMillisecond;
 
 void write_file(const std::string& name, const std::string& text) {
-  if (name.find('/') != name.npos || !(std::ofstream(name) << text))
+  if (name.contains('/') || !(std::ofstream(name) << text))
     throw ScriptError("cannot write " + name + "; a name has no folder");
 }
 

@@ -124,7 +124,7 @@ void run_file(const std::string& path, const Options& options, Counts& counts) {
   for (auto first = file.steps.begin(); first != file.steps.end();) {
     const auto next = std::find_if(first + 1, file.steps.end(), std::mem_fn(&Step::begins_case));
     bool has_passed = true;
-    if (first->command.find(options.text) != std::string::npos) {
+    if (first->command.contains(options.text)) {
       for (std::uint64_t i = 0; has_passed && i < options.seeds; ++i)
         has_passed =
             run_case(path, {first, next}, options.first_seed + i, options.rewrites && i == 0);

@@ -25,7 +25,7 @@ std::string in_quotes(std::string_view text) {
   constexpr std::size_t kShownMax = 600;
   if (text.size() > kShownMax || text.find(std::string(20, '.')) != text.npos)
     return in_quotes(text.substr(0, 12)) + " (" + std::to_string(text.size()) + " bytes)";
-  const char* const quote = text.find('"') == text.npos ? "\"" : "'";
+  const char* const quote = !text.contains('"') ? "\"" : "'";
   return quote + config::escaped(text) + quote;
 }
 
@@ -135,7 +135,7 @@ std::string packet_text(const session::testing::Received& received, Shown shown)
 codec::UserProperties take_user_properties(Words& words, const std::string& option) {
   codec::UserProperties all;
   for (const std::string& one : words.options(option)) {
-    if (one.find('=') == one.npos) throw ScriptError(option + " takes NAME=VALUE");
+    if (!one.contains('=')) throw ScriptError(option + " takes NAME=VALUE");
     all.emplace_back(one.substr(0, one.find('=')), one.substr(one.find('=') + 1));
   }
   return all;

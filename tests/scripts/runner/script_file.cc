@@ -42,7 +42,7 @@ ScriptFile ScriptFile::parse(const std::string& text) {
     ++number;
     if (line.ends_with('\r')) fail("lines end with LF, not with CR LF");
     if (!line.starts_with('>')) line.erase(line.find_last_not_of(' ') + 1);
-    if (!line.starts_with('>') && !line.starts_with(kIndent) && line.find('\t') != line.npos)
+    if (!line.starts_with('>') && !line.starts_with(kIndent) && line.contains('\t'))
       fail("use spaces, not tabs");
     if (line.starts_with("case ") && std::ranges::count(file.steps, line, &Step::command) > 0)
       fail("another case has this name");

@@ -256,7 +256,7 @@ class ClocksWorld {
     await("a problem still names two clocks, though a third one decides", [this] {
       return std::ranges::none_of(running(), [](const MqttNode* one) {
         return one->is_up() && std::ranges::any_of(clock_problems(*one), [](const auto& problem) {
-                 return problem.key.subject.find(" and ") != std::string::npos;
+                 return problem.key.subject.contains(" and ");
                });
       });
     });

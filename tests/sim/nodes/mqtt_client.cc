@@ -138,7 +138,7 @@ void MqttConnection::on_presence(const session::testing::Message& message) {
   const json_t* of = json.get();
   for (const char* name : {"conn_props", "User-Property", "c"}) of = auth::member_of(of, name);
   if (of != nullptr) line.append(" of=").append(auth::text_of(of));
-  if (message.topic.find("/state/") != std::string::npos) return log("state", line);
+  if (message.topic.contains("/state/")) return log("state", line);
   const bool is_member = client().starts_with("w9-group");
   log("presence",
       " w=" + (is_member ? "w9-group" : client()) + line + flag("d", message.dup || is_member));

@@ -238,7 +238,7 @@ Status MqttNode::raise_level(std::uint32_t level) {
 }
 
 void MqttNode::end_as_too_old(std::string why) {
-  SKALD_ASSERT(why.find("later release") != why.npos || why.find("clone") != why.npos);
+  SKALD_ASSERT(why.contains("later release") || why.contains("clone"));
   refusal = std::move(why);
   after(0, [this] { crash(); });
 }

@@ -147,9 +147,8 @@ class ProblemsWorld : broker::World {
     });
   }
   std::size_t entries_about(const std::string& text) const {
-    return std::ranges::count_if(journal_, [&](const journal::Event& one) {
-      return one.text.find(text) != std::string::npos;
-    });
+    return std::ranges::count_if(
+        journal_, [&](const journal::Event& one) { return one.text.contains(text); });
   }
 
   // -- faults

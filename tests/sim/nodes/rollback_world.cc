@@ -92,7 +92,7 @@ class RollbackWorld {
     for (const range::Range* range : node.ranges(StoreKind::retain)) {
       for (const std::string& key : node.keys(StoreKind::retain, *range)) {
         for (const std::string& topic : topics_) {
-          if (key.find(topic) != key.npos) found.insert(topic);
+          if (key.contains(topic)) found.insert(topic);
         }
       }
     }

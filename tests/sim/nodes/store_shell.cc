@@ -221,7 +221,7 @@ void MqttNode::StoreShell::carry_out() {
     if (node_.trace_.loud()) node_.trace_.say(node_.id_.value, notice.text);
     // This fatal notice is expected: a replica of the older release may receive the entry that
     // raises the format level just before its node exits.
-    const bool is_too_old = notice.text.find("needs level") != std::string::npos;
+    const bool is_too_old = notice.text.contains("needs level");
     SKALD_ASSERT(notice.level <= Notice::Level::error || is_too_old);
   }
   if (ready.announcement) {

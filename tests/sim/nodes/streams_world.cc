@@ -148,7 +148,7 @@ class StreamsWorld {
     std::set<std::uint64_t> numbers;
     std::istringstream lines(shop_.stage.history.text());
     for (std::string line; std::getline(lines, line);) {
-      const bool is_ack = line.find(" puback ") != line.npos || line.find(" pubrec ") != line.npos;
+      const bool is_ack = line.contains(" puback ") || line.contains(" pubrec ");
       if (is_ack && std::stoul(line.substr(line.find(" rc=") + 4)) < 0x80)
         numbers.insert(std::stoull(line.substr(line.find(" m=") + 3)));
     }
