@@ -7,8 +7,14 @@ python = find_program(run_command(find_program('python3'), '-c',
 python_env = {'PYTHONPATH': meson.project_source_root(), 'PYTHONDONTWRITEBYTECODE': '',
               'PYTHONPYCACHEPREFIX': meson.project_build_root() / 'pycache'}
 
+boost_args = ['-DBOOST_TEST_DYN_LINK']
+# With Boost 1.74, GCC 16 warns of a conversion inside each BOOST_TEST whose message has a <<.
+if not cpp.compiles('#include <boost/test/unit_test.hpp>\nvoid f() { BOOST_TEST(true, "a" << 1); }',
+    args: [standard, '-Werror=conversion', '-fsyntax-only'])
+  boost_args += '-Wno-conversion'
+endif
 boost = declare_dependency(dependencies: dependency('boost', modules: ['unit_test_framework']),
-  compile_args: '-DBOOST_TEST_DYN_LINK')
+  compile_args: boost_args)
 test_main = declare_dependency(dependencies: [allocator, boost],
   link_with: static_library('test_main', 'main.cc', dependencies: boost))
 # Optimising test cases takes longer than running them, unless they run a model with many seeds.

@@ -368,7 +368,8 @@ class Tidy:
                 folder = os.path.dirname(folder)
             self.complain("unreferenced", path, 1, "no meson.build names it")
         elif path.endswith(".h") and path not in self.included:
-            self.complain("unreferenced", path, 1, "nothing includes it")
+            if f"'{path}'" not in self.files.get("meson.build", ""):  # for `-include`
+                self.complain("unreferenced", path, 1, "nothing includes it")
         elif path.endswith(".py"):
             stem = name[:-3]
             if not any(stem in text and re.search(rf"\b{re.escape(stem)}\b", text)

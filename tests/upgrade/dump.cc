@@ -33,9 +33,9 @@ void dump(StoreKind kind, store::DataStore& data, store::LogStore& log) {
   for (const store::ReplicaRecord& replica : data.replicas()) {
     print(kind, replica.range, "applied", "", std::to_string(data.applied(replica.range)->index));
     print(kind, replica.range, "descriptor", "", replica.config);
+    const store::Extents local{{{}, replica.local_space}};
     for (const bool is_local : {false, true}) {
-      auto at = checked(
-          data.iterate(is_local ? store::Extents{{{}, replica.local_space}} : replica.extents));
+      auto at = checked(data.iterate(is_local ? local : replica.extents));
       for (; at->valid(); at->next())
         print(kind, replica.range, is_local ? "local" : "record", at->key(), at->value());
       static_cast<void>(checked(at->status()));
