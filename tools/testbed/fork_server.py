@@ -11,6 +11,7 @@ import signal
 import socket
 import struct
 import subprocess
+import tempfile
 
 from .checks import PATIENCE, check
 
@@ -108,8 +109,8 @@ def execute(command, environment, cwd, data, timeout):
         return subprocess.run(command, env=environment, cwd=cwd, input=data, timeout=timeout,
                               capture_output=True, check=False)
     with contextlib.ExitStack() as stack:
-        files = [stack.enter_context(open(os.memfd_create(name), "r+b", buffering=0))
-                 for name in ("stdin", "stdout", "stderr")]
+        files = [stack.enter_context(tempfile.TemporaryFile(buffering=0))
+                 for _ in ("stdin", "stdout", "stderr")]
         os.pwrite(files[0].fileno(), data, 0)
         try:
             server = _idle[program].pop()
