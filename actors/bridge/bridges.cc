@@ -1,6 +1,7 @@
 #include "actors/bridge/bridges.h"
 
 #include "actors/bridge/bridge_actor.h"
+#include "actors/state/node_view.h"
 #include "config/queues.h"
 
 namespace skald::actors {
@@ -33,9 +34,14 @@ void Bridges::set(const config::Options& options, const caf::actor& acceptor) {
     bridge.options = wanted;
     const auto settings =
         std::make_shared<bridge::Settings>(bridge::Settings::of(wanted, options.mqtt));
-    settings->retained = [&node = node_,
-                          tenant = std::string(config::tenant_of({.tenant = wanted.tenant}))](
-                             std::string_view topic) { return retained_at(node, tenant, topic); };
+    const std::string tenant(config::tenant_of({.tenant = wanted.tenant}));
+    settings->retained = [&node = node_, tenant](std::string_view topic) {
+      return retained_at(node, tenant, topic);
+    };
+    settings->has_route = [&node = node_, tenant,
+                           id = settings->local_client_id()](std::string_view filter) {
+      return NodeView(node).receivers().routes.find_inbox(tenant, filter, id) != nullptr;
+    };
     core_.send(bridge.actor, BridgeWanted{settings});
   }
   for (const auto& [name, bridge] : gone) {

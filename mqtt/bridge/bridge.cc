@@ -60,7 +60,7 @@ void Bridge::start(std::uint64_t now_ms) {
   if (phase_ != Phase::stopped) return;
   relay_.forget();  // another process may have run the bridge and used any packet id
   dialects_.rewind();
-  state_told_ = tell_next_ = false;
+  state_told_ = tell_next_ = had_routes_ = false;
   why_down_.clear();
   failures_ = 0;
   address_ = 0;
@@ -123,6 +123,7 @@ bool Bridge::reads(Side side) const {
 
 void Bridge::tick(std::uint64_t now_ms) {
   if (phase_ == Phase::stopped) return;
+  check_session(now_ms);
   for (const Side side : {Side::local, Side::remote}) {
     relay_.pending(side).tick(now_ms);
     check_stuck(side, now_ms);
@@ -169,6 +170,20 @@ void Bridge::tick(std::uint64_t now_ms) {
 void Bridge::ping(Side side) {
   relay_.pending(side).pinged();
   end(side).ping();
+}
+
+/// The local session can expire, or an operator can end it, while the bridge is not connected to
+/// it. Its routes then vanish, and the bridge subscribes again so that new messages are queued.
+void Bridge::check_session(std::uint64_t now_ms) {
+  if (std::ranges::any_of(outgoing_, settings_.has_route, &TopicMap::Wanted::filter)) {
+    had_routes_ = true;
+  } else if (!wants(Side::local) && std::exchange(had_routes_, false)) {
+    log(true, "its session at this node has ended, with any messages that waited there");
+    state_told_ = false;
+    if (phase_ != Phase::resting) return;  // tick() interrupts an attempt to connect
+    tell_next_ = true;
+    rest(now_ms, 0);
+  }
 }
 
 void Bridge::check_releasing(std::uint64_t now_ms) {

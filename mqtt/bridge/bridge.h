@@ -139,6 +139,7 @@ class Bridge {
   void announce(std::uint64_t now_ms);
   void tell_up(Side side, std::uint64_t now_ms);
   void ping(Side side);
+  void check_session(std::uint64_t now_ms);
   void check_releasing(std::uint64_t now_ms);
   void check_former(std::uint64_t now_ms);
   void check_backlog(std::uint64_t now_ms);
@@ -156,6 +157,8 @@ class Bridge {
   Dialects dialects_;
   Random random_;
   Relay relay_;
+  const std::vector<TopicMap::Wanted> outgoing_ = relay_.topics().subscriptions(Side::local);
+  bool had_routes_ = false;  // see check_session()
   StaleIds stale_ids_{relay_};
   LocalSession session_;  // as the node's last CONNACK describes it
   Phase phase_ = Phase::stopped;

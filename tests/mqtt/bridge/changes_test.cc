@@ -118,6 +118,34 @@ BOOST_AUTO_TEST_CASE(a_bridge_that_may_not_connect_follows_its_lines) {
   }
 }
 
+BOOST_AUTO_TEST_CASE(a_bridge_without_a_connection_collects_again_when_its_session_ends) {
+  enum class Why { paused, cut_off, unanswered };
+  for (const Why why : {Why::paused, Why::cut_off, Why::unanswered}) {
+    World world(settings_of({"a out 2"}));
+    FakeBroker &local = world.brokers[Side::local], &remote = world.brokers[Side::remote];
+    world.settle();
+    if (why == Why::paused) world.reload(paused({"a out 2"}));
+    if (why == Why::unanswered) remote.greets = [](const codec::Connect&) { return std::string(); };
+    world.link_works = why != Why::cut_off;
+    world.cut(Side::remote);
+    for (unsigned seconds = 10; seconds < 40; ++seconds) {  // at any moment of its attempts
+      world.pass(seconds * 1000);
+      const unsigned connections = local.connections;
+      local.lose_session();
+      world.pass(Bridge::kCollectMs + 500);
+      BOOST_TEST_REQUIRE(has_filter(world, "a"));
+      BOOST_TEST(local.connections == connections + 1);
+    }
+    BOOST_TEST(world.logged("its session at this node has ended"));
+    local.route({"a", "1"});
+    remote.greets = nullptr;
+    world.link_works = true;
+    if (why == Why::paused) world.reload(settings_of({"a out 2"}));
+    world.pass(60'000);
+    BOOST_TEST(topics_at(world, Side::remote) == "a");
+  }
+}
+
 BOOST_AUTO_TEST_CASE(a_slow_broker_does_not_delay_the_lines_and_keeps_its_connection) {
   World world(settings_of({"a out 1"}));
   world.settle();

@@ -33,17 +33,19 @@ World::World(Settings settings, std::uint64_t seed)
 
 void World::restart_bridge() {
   for (const Side side : {Side::local, Side::remote}) cut(side);
+  settings_.has_route = [this](std::string_view filter) {
+    return std::ranges::count(brokers[Side::local].subscriptions, filter,
+                              &codec::Subscribe::Entry::filter) > 0;
+  };
   bridge_ = std::make_unique<Bridge>(settings_, random_.next());
   bridge_->start(now_ms);
 }
 
 void World::reload(Settings settings) {
-  for (const Side side : {Side::local, Side::remote}) cut(side);
   settings.options.former_topics = with_change(settings_.options.former_topics,
                                                settings_.options.topics, settings.options.topics);
   settings_ = std::move(settings);
-  bridge_ = std::make_unique<Bridge>(settings_, random_.next());
-  bridge_->start(now_ms);
+  restart_bridge();
 }
 
 void World::cut(Side side, bool arrives) {

@@ -104,6 +104,21 @@ def test_a_paused_bridge_collects_by_its_lines():
         expect(there, ("a", 3), ("b", 3))
 
 
+@OWN
+def test_a_paused_bridge_collects_again_when_its_session_ends():
+    with folder() as place, Mosquitto(place) as far, SetUpSite(1) as site:
+        there, sender = subscriber(far.port, 5, ("#", 1)), site.node.client()
+        add(site, far.port, "--paused", "true", *topics("a out 1", "b out 1"))
+        send(sender, "a", 3)
+        until(lambda: "away" in site.ctl("clients", "$bridge/"), "the bridge has left the node")
+        site.ctl("end", "$bridge/far", "--yes")
+        site.node.wait_for_log("Bridge far: its session at this node has ended")
+        until(lambda: "$bridge/far" in site.ctl("match", "b"), "its subscription")
+        send(sender, "b", 3)
+        site.ctl("bridge", "resume", "far")
+        expect(there, ("b", 3))
+
+
 @slow
 @OWN
 def test_a_bridge_collects_although_the_other_broker_stands_still():
