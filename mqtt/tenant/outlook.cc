@@ -40,14 +40,16 @@ std::vector<TenantOutlook> shares_in(const BudgetUse& use, BudgetReading::Rule r
 
 std::optional<std::uint64_t> Trend::note(std::uint64_t now_ms, std::uint64_t room) {
   const Reading now{now_ms, room};
-  if (!windows_) windows_ = std::array{Window{60'000, now, now}, Window{3'600'000, now, now}};
+  if (!windows_)
+    windows_ = std::array{Window{60'000, 0, now, now}, Window{3'600'000, 1'800'000, now, now}};
   std::optional<std::uint64_t> left_s;
   for (Window& window : *windows_) {
     if (now_ms - window.middle.ms >= window.span_ms / 2)
       window.begin = std::exchange(window.middle, now);
     const std::uint64_t passed_ms = now_ms - window.begin.ms;
     if (passed_ms < kShortestTrendMs || window.begin.room <= room) continue;
-    const double seconds = static_cast<double>(room) * static_cast<double>(passed_ms) / 1e3 /
+    const double seconds = static_cast<double>(room) *
+                           static_cast<double>(std::max(passed_ms, window.least_ms)) / 1e3 /
                            static_cast<double>(window.begin.room - room);
     if (seconds <= kLongestOutlookS)
       keep_earlier(left_s, static_cast<std::uint64_t>(std::max(1.0, std::round(seconds))));

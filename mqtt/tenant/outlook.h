@@ -30,7 +30,9 @@ constexpr bool is_used_up(std::uint64_t held, std::uint64_t share) {
 }
 
 /// Tells when a room will be gone, at the rate of the last minute or hour, whichever is faster. The
-/// minute shows a new flood at once, and the hour shows slow growth beneath noise.
+/// minute shows a new flood at once, and the hour shows slow growth beneath noise. The hour's rate
+/// is taken over 30 minutes at least. Otherwise a young node would take its first wave of clients
+/// for a lasting flood.
 class Trend {
  public:
   /// Returns the seconds that are left, at least 1. Returns nullopt if the room
@@ -45,6 +47,7 @@ class Trend {
   /// The rate counts from `begin`, which `middle` replaces after half of the span.
   struct Window {
     std::uint64_t span_ms = 0;
+    std::uint64_t least_ms = 0;  // growth counts as spread over this time at least
     Reading begin;
     Reading middle;
   };

@@ -33,6 +33,16 @@ BOOST_AUTO_TEST_CASE(a_flood_shows_within_a_minute_and_is_forgotten_within_an_ho
   BOOST_TEST(!run(3600, 0).has_value());
 }
 
+BOOST_AUTO_TEST_CASE(the_first_wave_of_a_young_node_is_no_lasting_flood) {
+  Trend trend;
+  trend.note(0, 1000);
+  for (std::uint64_t s = 1; s < 3600; ++s) {
+    const auto left_s = trend.note(s * 1000, 990);
+    if (s >= 60)
+      BOOST_TEST_REQUIRE(left_s.value_or(UINT64_MAX) > 48 * 3600U, "after " << s << " s");
+  }
+}
+
 BOOST_AUTO_TEST_CASE(another_program_fills_a_disk_without_tenants) {
   Outlook outlook;
   outlook.note(0, {"disk", Rule::stored, true, {{1000, 1000}}});
