@@ -89,7 +89,7 @@ constexpr TenantRow kRows[kTenantKeys] = {
    "\"events\": publish when a client comes or goes; \"state\": also retain who is online "
    "([presence](../guides/presence.md))", kPresenceWords},
   {"publisher_properties", true, 0, 1, {}, kYes,
-   "add the user properties `$clientid`, `$client_username` and `$timestamp` to each message"},
+   "add user properties to each message that tell who has published it, and when"},
   {"sparkplug", true, 0, 1, {}, kYes,
    "retain a copy of each Sparkplug birth message under `$sparkplug/certificates/`"},
 

@@ -346,6 +346,8 @@ ApiHandler::Reply ApiHandler::take_with(config::ApiToken token, const Request& r
     return now(forbidden(token, "may not use this topic, response topic or correlation data"));
   if (auto* diff = question->get_if<admin::DiffSetUp>())
     diff->compares_secrets = config::includes(token.role, config::Role::operate);
+  if (auto* one = question->get_if<admin::Publish>()) one->token_name = token.name;
+  if (auto* batch = question->get_if<admin::PublishBatch>()) batch->token_name = token.name;
   return {{}, std::move(*question), operation, std::move(token)};
 }
 

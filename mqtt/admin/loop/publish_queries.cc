@@ -81,7 +81,8 @@ bool publish_messages(broker::Broker& broker, const Question& command, const Nod
   }
   broker.new_burst();
   broker.operator_publishes().publish(
-      tenant, std::move(messages),
+      tenant, one != nullptr ? one->token_name : command.get<PublishBatch>().token_name,
+      std::move(messages),
       [done, is_batch = one == nullptr,
        success = one ? success_of(*one, node) : nullptr](const std::vector<Outcome>& outcomes) {
         done(is_batch ? answer_to_batch(outcomes) : answer_to_one(outcomes.front(), success));

@@ -41,6 +41,7 @@ struct Publish {
 
   std::string tenant;
   Message message;
+  std::string token_name{};  ///< no parameter; the API sets it
 
   Parameters parameters() {
     Parameters all = message.parameters();
@@ -66,6 +67,7 @@ struct PublishBatch {
 
   std::string tenant;
   std::vector<Message> messages;
+  std::string token_name{};  ///< as in Publish
 
   Parameters parameters() {
     return {tenant_parameter(tenant),

@@ -187,7 +187,7 @@ void ClientPublishes::receive(Connection& from, mqtt::PublicationView& publicati
   if (is_sample) [[unlikely]]
     parts_.traffic.keep_value(from.identity(), session.client_id(), publication);
   if (session.limits().publisher_properties) [[unlikely]] {
-    add_publisher_properties(publication, session.client_id(), from.identity()->user,
+    add_publisher_properties(publication, {session.client_id(), from.identity()->user},
                              loop_.node.shared.wall_time(), properties_);
   }
   if (!pass_on(from, publication)) return;

@@ -12,8 +12,8 @@ namespace skald::broker {
 
 using codec::ReasonCode;
 
-void OperatorPublishes::publish(const std::string& tenant, std::vector<Message> messages,
-                                Done done) {
+void OperatorPublishes::publish(const std::string& tenant, std::string token_name,
+                                std::vector<Message> messages, Done done) {
   constexpr mqtt::TimeMs kVisitMs = 1000;
   if (is_stopped_) return done(std::vector<Outcome>(messages.size()));
   if (client_id_.empty()) {
@@ -31,6 +31,7 @@ void OperatorPublishes::publish(const std::string& tenant, std::vector<Message> 
   for (const Message& one : messages) job.add(one.topic);
   requests_.emplace(id, Request{{identity, nullptr},
                                 mqtt::persistent_publisher(name, client_id_, visit.birth),
+                                std::move(token_name),
                                 std::move(messages),
                                 std::move(done),
                                 job.until_ms});
@@ -84,7 +85,7 @@ bool OperatorPublishes::step(std::uint64_t id, session::Session* stand_in) {
       traffic_.keep_value(identity, client_id_, publication);
     std::string properties;
     if (stand_in->limits().publisher_properties) {
-      add_publisher_properties(publication, client_id_, identity->user,
+      add_publisher_properties(publication, {client_id_, identity->user, request.token_name},
                                loop_.node.shared.wall_time(), properties);
     }
     stand_ins_.submit({publication, Origin::client, {client_id_, identity->user}}, settled);

@@ -43,8 +43,10 @@ class OperatorPublishes {
       : loop_(loop), traffic_(traffic), limits_(limits), stand_ins_(stand_ins) {}
 
   /// Publishes the messages in order. `done` gets the outcome of each, within kTimeoutMs and a
-  /// tick. Requires: there are messages, and each would make a well-formed PUBLISH.
-  void publish(const std::string& tenant, std::vector<Message> messages, Done done);
+  /// tick. `token_name` is empty unless the messages have come by HTTP.
+  /// Requires: there are messages, and each would make a well-formed PUBLISH.
+  void publish(const std::string& tenant, std::string token_name, std::vector<Message> messages,
+               Done done);
   void tick();
   /// Ends all requests at once, also later ones.
   void stop();
@@ -54,6 +56,7 @@ class OperatorPublishes {
   struct Request {
     auth::Access access;
     mqtt::Publisher publisher;
+    std::string token_name;
     std::vector<Message> messages;
     Done done;
     mqtt::TimeMs until_ms = 0;

@@ -7,12 +7,14 @@
 
 namespace skald::broker {
 
-void add_publisher_properties(mqtt::PublicationView& publication, std::string_view client_id,
-                              std::string_view user, WallTime wall, std::string& buffer) {
+void add_publisher_properties(mqtt::PublicationView& publication, const PublisherNames& names,
+                              WallTime wall, std::string& buffer) {
   using Pair = std::pair<std::string_view, std::string_view>;
   const std::string stamp = std::to_string(wall.of(publication.info.stamp_ms));
-  const Pair added[] = {
-      {"$timestamp", stamp}, {"$clientid", client_id}, {"$client_username", user}};
+  const Pair added[] = {{"$timestamp", stamp},
+                        {"$clientid", names.client_id},
+                        {"$client_username", names.user},
+                        {"$token_name", names.token_name}};
   std::string block;
   codec::put_varint(static_cast<std::uint32_t>(publication.properties.size()), block);
   codec::Reader in(block.append(publication.properties));

@@ -9,10 +9,15 @@
 
 namespace skald::broker {
 
-/// Adds user properties with the publisher's identity and the time, replacing any of the same names
-/// that the publisher has sent. Afterwards the publication's properties point into `buffer`. `user`
-/// is empty for an anonymous client.
-void add_publisher_properties(mqtt::PublicationView& publication, std::string_view client_id,
-                              std::string_view user, WallTime wall, std::string& buffer);
+struct PublisherNames {
+  std::string_view client_id;
+  std::string_view user;          ///< empty for an anonymous client
+  std::string_view token_name{};  ///< of the API token or person that publishes by HTTP
+};
+
+/// Adds user properties with the publisher's names and the time, replacing any of the same names
+/// that the publisher has sent. Afterwards the publication's properties point into `buffer`.
+void add_publisher_properties(mqtt::PublicationView& publication, const PublisherNames& names,
+                              WallTime wall, std::string& buffer);
 
 }  // namespace skald::broker

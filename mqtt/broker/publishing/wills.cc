@@ -77,7 +77,7 @@ void Wills::submit(RangeId range, const inbox::PublishWill& will) {
                   .due_ms = due_ms_of(will, loop_.node)};
   std::string properties;
   if (limits.publisher_properties)
-    add_publisher_properties(publish.publication, will.name.client_id, will.user,
+    add_publisher_properties(publish.publication, {will.name.client_id, will.user},
                              loop_.node.shared.wall_time(), properties);
   ingress_.submit(std::move(publish), nullptr);
   if (loop_.dispatch.has_batches()) loop_.send_batches(nullptr);

@@ -46,6 +46,7 @@ BOOST_AUTO_TEST_CASE(all_fields_of_a_question_are_parameters) {
       }
       if constexpr (std::same_as<Q, EraseData>) cover(&own.is_by_tenant);
       if constexpr (std::same_as<Q, CancelForAll>) cover(&own.clients);
+      if constexpr (requires { own.token_name; }) cover(&own.token_name);
       // Its parameters are the keys of a table, which live in maps outside the struct.
       if (std::derived_from<Q, EditDefinition>) return;
       BOOST_TEST(words.size() == (std::is_empty_v<Q> ? 0 : (sizeof(Q) + 7) / 8), one.name);
