@@ -172,18 +172,19 @@ void Bridge::ping(Side side) {
   end(side).ping();
 }
 
+bool Bridge::has_routes() const {
+  return std::ranges::any_of(outgoing_, settings_.has_route, &TopicMap::Wanted::filter);
+}
+
 /// The local session can expire, or an operator can end it, while the bridge is not connected to
 /// it. Its routes then vanish, and the bridge subscribes again so that new messages are queued.
 void Bridge::check_session(std::uint64_t now_ms) {
-  if (std::ranges::any_of(outgoing_, settings_.has_route, &TopicMap::Wanted::filter)) {
-    had_routes_ = true;
-  } else if (!wants(Side::local) && std::exchange(had_routes_, false)) {
-    log(true, "its session at this node has ended, with any messages that waited there");
-    state_told_ = false;
-    if (phase_ != Phase::resting) return;  // tick() interrupts an attempt to connect
-    tell_next_ = true;
-    rest(now_ms, 0);
-  }
+  if (!had_routes_ || wants(Side::local) || has_routes()) return;
+  log(true, "its session at this node has ended, with any messages that waited there");
+  had_routes_ = state_told_ = false;
+  if (phase_ != Phase::resting) return;  // tick() interrupts an attempt to connect
+  tell_next_ = true;
+  rest(now_ms, 0);
 }
 
 void Bridge::check_releasing(std::uint64_t now_ms) {
@@ -448,6 +449,7 @@ void Bridge::on_teller(std::uint64_t now_ms) {
 
 void Bridge::on_told(std::uint64_t now_ms) {
   state_told_ = true;
+  had_routes_ = has_routes();
   say_goodbye(Side::local);
   if (settings_.only_collects()) return enter(Phase::resting, UINT64_MAX);
   rest(now_ms, interrupted_ ? 0 : next_pause_ms());
@@ -582,6 +584,7 @@ void Bridge::announce(std::uint64_t now_ms) {
   const bool has_session = !link(Side::remote).fresh && remote.only_waits();
   if (!remote.is_done() && !(has_session && now_ms - up_ms_ >= kAnnounceMs)) return;
   announced_ = state_told_ = true;
+  had_routes_ = has_routes();
   owed_state_ = {true, settings_.options.tell_remote};
   ++connects_;
   last_why_.clear();

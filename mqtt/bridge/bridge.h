@@ -139,6 +139,7 @@ class Bridge {
   void announce(std::uint64_t now_ms);
   void tell_up(Side side, std::uint64_t now_ms);
   void ping(Side side);
+  bool has_routes() const;
   void check_session(std::uint64_t now_ms);
   void check_releasing(std::uint64_t now_ms);
   void check_former(std::uint64_t now_ms);
@@ -158,7 +159,7 @@ class Bridge {
   Random random_;
   Relay relay_;
   const std::vector<TopicMap::Wanted> outgoing_ = relay_.topics().subscriptions(Side::local);
-  bool had_routes_ = false;  // see check_session()
+  bool had_routes_ = false;  // when the node last confirmed the subscriptions of outgoing_
   StaleIds stale_ids_{relay_};
   LocalSession session_;  // as the node's last CONNACK describes it
   Phase phase_ = Phase::stopped;

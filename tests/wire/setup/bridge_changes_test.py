@@ -113,7 +113,7 @@ def test_a_paused_bridge_collects_again_when_its_session_ends():
         until(lambda: "away" in site.ctl("clients", "$bridge/"), "the bridge has left the node")
         site.ctl("end", "$bridge/far", "--yes")
         site.node.wait_for_log("Bridge far: its session at this node has ended")
-        until(lambda: "$bridge/far" in site.ctl("match", "b"), "its subscription")
+        until(lambda: "$bridge/far" in site.ctl("route", "b"), "its subscription")
         send(sender, "b", 3)
         site.ctl("bridge", "resume", "far")
         expect(there, ("b", 3))
