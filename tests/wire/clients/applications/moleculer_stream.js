@@ -9,7 +9,7 @@ const pieces = Array.from({ length: 80 }, () => randomBytes(64 * 1024))
 const [sender, receiver] = process.argv.slice(2).map((port, number) => new ServiceBroker(
   { nodeID: `node${number}`, transporter: `mqtt://127.0.0.1:${port}`, logLevel: 'warn' }))
 
-async function save ({ params: stream }) {
+async function save ({ stream }) {
   const got = []
   let count = 0
   for await (const piece of stream) {
@@ -24,7 +24,8 @@ async function main () {
   await receiver.start()
   await sender.start()
   await sender.waitForServices('files')
-  const isEqual = await sender.call('files.save', Readable.from(pieces, { objectMode: false }))
+  const stream = Readable.from(pieces, { objectMode: false })
+  const isEqual = await sender.call('files.save', {}, { stream })
   console.log(`result: ${isEqual ? 'equal' : 'different'}`)
 }
 
