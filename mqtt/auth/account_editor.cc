@@ -280,8 +280,11 @@ Status AccountEditor::set_user(const UserEdit& edit, Exists exists) {
     set_creation(table_, who->tenant, who->user,
                  {since_ms_of(wall_.of(user.deleted_ms) + 1, wall_ms_)}, changes_);
     // The former user could act until its deletion had reached all nodes, and the new one may act
-    // at a node whose time is behind. Halfway is the farthest from both.
-    user.deleted_ms = std::max(user.deleted_ms, std::midpoint(user.deleted_ms, edit.now_ms));
+    // at a node whose time is behind. Halfway is the farthest from both. But no deletion takes
+    // longer than kDeletionMs, and a user of the files may have had the name since.
+    constexpr std::uint64_t kDeletionMs = 30'000;
+    user.deleted_ms = std::clamp(std::midpoint(user.deleted_ms, edit.now_ms), user.deleted_ms,
+                                 user.deleted_ms + kDeletionMs);
   }
   replace_user(table_, key, user.encode(level_), changes_);
   return {};

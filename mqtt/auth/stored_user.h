@@ -41,7 +41,7 @@ struct StoredUser {
   std::string_view roles{};      ///< comma-separated names
   std::string_view client_id{};  ///< the only client id that the user may use; empty: any
   /// Node time of the name's last deletion; 0: never. Adding the name again moves it halfway to
-  /// that moment. Sessions and delayed messages from before it are not this user's.
+  /// that moment, by 30 s at most. Earlier sessions and delayed messages are not this user's.
   std::uint64_t deleted_ms = 0;
   /// Of a certificate or an access token, which come without a user name. A record of
   /// records::Kind::fingerprint leads from it to "tenant/user".
