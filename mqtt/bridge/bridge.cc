@@ -60,7 +60,7 @@ void Bridge::start(std::uint64_t now_ms) {
   if (phase_ != Phase::stopped) return;
   relay_.forget();  // another process may have run the bridge and used any packet id
   dialects_.rewind();
-  state_told_ = tell_next_ = had_routes_ = false;
+  state_told_ = tell_next_ = false;
   why_down_.clear();
   failures_ = 0;
   address_ = 0;
@@ -123,7 +123,7 @@ bool Bridge::reads(Side side) const {
 
 void Bridge::tick(std::uint64_t now_ms) {
   if (phase_ == Phase::stopped) return;
-  check_session(now_ms);
+  check_routes(now_ms);
   for (const Side side : {Side::local, Side::remote}) {
     relay_.pending(side).tick(now_ms);
     check_stuck(side, now_ms);
@@ -155,7 +155,7 @@ void Bridge::tick(std::uint64_t now_ms) {
   if (phase_ == Phase::releasing) stale_ids_.tick(now_ms);
   if (now_ms < deadline_ms_) {
     const bool attempts = phase_ == Phase::calling_remote || phase_ == Phase::greeting_remote;
-    if (!attempts || state_told_ || now_ms < interrupt_ms_) return;
+    if (!attempts || (state_told_ && !tell_next_) || now_ms < interrupt_ms_) return;
     interrupted_ = phase_;
     return enter(Phase::calling_teller, now_ms + kAnswerMs);
   }
@@ -172,19 +172,24 @@ void Bridge::ping(Side side) {
   end(side).ping();
 }
 
-bool Bridge::has_routes() const {
-  return std::ranges::any_of(outgoing_, settings_.has_route, &TopicMap::Wanted::filter);
-}
-
-/// The local session can expire, or an operator can end it, while the bridge is not connected to
-/// it. Its routes then vanish, and the bridge subscribes again so that new messages are queued.
-void Bridge::check_session(std::uint64_t now_ms) {
-  if (!had_routes_ || wants(Side::local) || has_routes()) return;
-  log(true, "its session at this node has ended, with any messages that waited there");
-  had_routes_ = state_told_ = false;
-  if (phase_ != Phase::resting) return;  // tick() interrupts an attempt to connect
+/// While the bridge is not connected to the local node, its session there can expire or be ended,
+/// and a limit can refuse its subscriptions. New messages are then not queued. So the bridge
+/// subscribes again, with a backoff, for as long as a route is missing.
+void Bridge::check_routes(std::uint64_t now_ms) {
+  if (!state_told_ || wants(Side::local) || now_ms < routes_check_ms_) return;
+  const auto lacking = std::ranges::find_if(outgoing_, [this](const TopicMap::Wanted& one) {
+    return !one.filter.starts_with('$') && !settings_.has_route(one.filter);  // `$` has no routes
+  });
+  routes_check_ms_ = now_ms + kSecond;
+  if (lacking == outgoing_.end()) return void(renewals_ = 0);
+  if (renewals_ == 0 || now_ms - renewal_line_ms_ >= kRemindMs) {
+    renewal_line_ms_ = now_ms;
+    log(true, "this node queues no messages of " + config::quoted(lacking->filter) +
+                  " for it, as after the end of its session; it subscribes again");
+  }
+  routes_check_ms_ = now_ms + backoff_ms(renewals_++);
   tell_next_ = true;
-  rest(now_ms, 0);
+  if (phase_ == Phase::resting) rest(now_ms, 0);  // otherwise tick() interrupts the attempt
 }
 
 void Bridge::check_releasing(std::uint64_t now_ms) {
@@ -326,7 +331,7 @@ void Bridge::down(const std::string& why, std::uint64_t now_ms) {
     last_why_ = why;
     last_why_ms_ = now_ms;
   }
-  tell_next_ = !state_told_;
+  tell_next_ |= !state_told_;
   rest(now_ms, tell_next_ ? 0 : next_pause_ms());
 }
 
@@ -334,11 +339,14 @@ void Bridge::rest(std::uint64_t now_ms, std::uint64_t pause_ms) {
   enter(Phase::resting, now_ms + pause_ms);
 }
 
-/// Exponential backoff of about 1, 2, 4 ... seconds. Half of it is random jitter, so that many
-/// bridges do not reconnect at once.
+/// 1, 2, 4 ... seconds, up to `retry_max_s`.
+std::uint64_t Bridge::backoff_ms(unsigned failures) const {
+  return std::min(settings_.options.retry_max_s * kSecond, kSecond << std::min(failures, 12U));
+}
+
+/// Half of the pause is random jitter, so that many bridges do not reconnect at once.
 std::uint64_t Bridge::next_pause_ms() {
-  const std::uint64_t most = settings_.options.retry_max_s * kSecond;
-  const std::uint64_t pause = std::min(most, kSecond << std::min(failures_++, 12U));
+  const std::uint64_t pause = backoff_ms(failures_++);
   return random_.between(pause / 2, pause);
 }
 
@@ -427,14 +435,19 @@ void Bridge::collect() {
   // broker is connected and they can be forwarded.
   subscriber.begin(links,
                    fresh_[Side::local] ? Subscriber::Replay::none : Subscriber::Replay::missed);
-  for (; subscriber.next(true) != nullptr; subscriber.sent())
-    end(Side::local).send(*subscriber.next(true));
+  for (; subscriber.next(true) != nullptr; subscriber.sent()) {
+    const codec::Subscribe& packet = *subscriber.next(true);
+    // A renewal skips the filters that are there. Otherwise they would use up a tenant's rate.
+    if (!state_told_ || !settings_.has_route(packet.entries.front().filter))
+      end(Side::local).send(packet);
+  }
 }
 
 /// Called when the bridge has connected only to the local node. Subscribes there, unsubscribes the
 /// removed lines, and then publishes that the bridge is down. The PUBACK of this message also shows
 /// that the subscriptions are done.
 void Bridge::on_teller(std::uint64_t now_ms) {
+  tell_next_ = false;
   collect();
   std::set<std::string> kept{std::string(kReleaseNote), drained_note(relay_.topics())};
   for (const auto& one : relay_.topics().subscriptions(Side::local)) kept.insert(one.filter);
@@ -449,7 +462,6 @@ void Bridge::on_teller(std::uint64_t now_ms) {
 
 void Bridge::on_told(std::uint64_t now_ms) {
   state_told_ = true;
-  had_routes_ = has_routes();
   say_goodbye(Side::local);
   if (settings_.only_collects()) return enter(Phase::resting, UINT64_MAX);
   rest(now_ms, interrupted_ ? 0 : next_pause_ms());
@@ -492,13 +504,13 @@ void Bridge::follow(StaleIds::Next next, std::uint64_t now_ms) {
 void Bridge::go_up(std::uint64_t now_ms) {
   enter(Phase::up, 0);
   up_ms_ = now_ms;
-  announced_ = false;
+  announced_ = tell_next_ = false;
   waits_ = owed_state_ = {};
   for (const Side side : {Side::local, Side::remote}) {
     const bool wanted = side == Side::remote && settings_.options.clean_start;
     if (fresh_[side] && !wanted && (connects_ > 0 || !fresh_[other(side)])) {
       log(true, std::string(name_of(side)) +
-                    " has no session of the bridge any more: messages that waited there are lost");
+                    " has lost the earlier session of the bridge, with any messages in it");
     }
     link(side).fresh = fresh_[side];
     lost_[side] |= fresh_[side];
@@ -584,7 +596,6 @@ void Bridge::announce(std::uint64_t now_ms) {
   const bool has_session = !link(Side::remote).fresh && remote.only_waits();
   if (!remote.is_done() && !(has_session && now_ms - up_ms_ >= kAnnounceMs)) return;
   announced_ = state_told_ = true;
-  had_routes_ = has_routes();
   owed_state_ = {true, settings_.options.tell_remote};
   ++connects_;
   last_why_.clear();

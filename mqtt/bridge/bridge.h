@@ -139,8 +139,7 @@ class Bridge {
   void announce(std::uint64_t now_ms);
   void tell_up(Side side, std::uint64_t now_ms);
   void ping(Side side);
-  bool has_routes() const;
-  void check_session(std::uint64_t now_ms);
+  void check_routes(std::uint64_t now_ms);
   void check_releasing(std::uint64_t now_ms);
   void check_former(std::uint64_t now_ms);
   void check_backlog(std::uint64_t now_ms);
@@ -151,6 +150,7 @@ class Bridge {
   void hang_up();
   void down(const std::string& why, std::uint64_t now_ms);
   void rest(std::uint64_t now_ms, std::uint64_t pause_ms);
+  std::uint64_t backoff_ms(unsigned failures) const;
   std::uint64_t next_pause_ms();
   void log(bool warning, const std::string& text);
 
@@ -159,7 +159,9 @@ class Bridge {
   Random random_;
   Relay relay_;
   const std::vector<TopicMap::Wanted> outgoing_ = relay_.topics().subscriptions(Side::local);
-  bool had_routes_ = false;  // when the node last confirmed the subscriptions of outgoing_
+  std::uint64_t routes_check_ms_ = 0;  // when check_routes() looks again
+  unsigned renewals_ = 0;              // of the local subscriptions, since all were last there
+  std::uint64_t renewal_line_ms_ = 0;  // when a renewal was last logged
   StaleIds stale_ids_{relay_};
   LocalSession session_;  // as the node's last CONNACK describes it
   Phase phase_ = Phase::stopped;
@@ -189,7 +191,7 @@ class Bridge {
   std::uint64_t up_ms_ = 0;      // when Phase::up began
   bool awaits_connack_ = false;  // the other broker has not answered the last CONNECT
   bool announced_ = false;       // this connection has been announced as up
-  bool tell_next_ = false;       // publish that the bridge is down before the next attempt
+  bool tell_next_ = false;       // subscribe and tell the state before the next attempt
   bool state_told_ = false;  // the bridge has published its state at the local node since start()
   unsigned failures_ = 0;    // failures since the last stable connection
   std::uint64_t connects_ = 0;

@@ -26,7 +26,7 @@ struct Settings {
     return Retained{};
   };
   /// True if the local node has a route from this filter to the bridge's session.
-  std::function<bool(std::string_view filter)> has_route = [](std::string_view) { return false; };
+  std::function<bool(std::string_view filter)> has_route = [](std::string_view) { return true; };
 
   /// Requires: `options` are those of a configuration that was accepted.
   static Settings of(const config::BridgeOptions& options, const config::MqttOptions& mqtt);

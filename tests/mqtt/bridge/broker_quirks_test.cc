@@ -274,7 +274,7 @@ BOOST_AUTO_TEST_CASE(a_lost_session_is_logged_unless_it_is_wanted) {
     world.brokers[Side::remote].lose_session();
     world.cut(Side::remote);
     world.settle();
-    BOOST_TEST(world.logged("the other broker has no session of the bridge any more") == !clean);
+    BOOST_TEST(world.logged("the other broker has lost the earlier session") == !clean);
     BOOST_TEST(world.brokers[Side::remote].subscriptions.size() == 1U);
   }
 }

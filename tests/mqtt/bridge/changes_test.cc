@@ -136,7 +136,7 @@ BOOST_AUTO_TEST_CASE(a_bridge_without_a_connection_collects_again_when_its_sessi
       BOOST_TEST_REQUIRE(has_filter(world, "a"));
       BOOST_TEST(local.connections == connections + 1);
     }
-    BOOST_TEST(world.logged("its session at this node has ended"));
+    BOOST_TEST(world.logged("this node queues no messages of \"a\" for it"));
     local.route({"a", "1"});
     remote.greets = nullptr;
     world.link_works = true;
@@ -144,6 +144,23 @@ BOOST_AUTO_TEST_CASE(a_bridge_without_a_connection_collects_again_when_its_sessi
     world.pass(60'000);
     BOOST_TEST(topics_at(world, Side::remote) == "a");
   }
+}
+
+BOOST_AUTO_TEST_CASE(a_paused_bridge_repeats_only_a_refused_subscription_and_backs_off) {
+  World world(paused({"a out 1", "b out 1", "$SYS/c out 0"}));
+  FakeBroker& local = world.brokers[Side::local];
+  local.refuses_filter = "b";
+  world.pass(1000);
+  local.closes_at_filter = "a";
+  world.pass(100'000);
+  BOOST_TEST(local.connections <= 4 + 100 / world.bridge().settings().options.retry_max_s);
+  BOOST_TEST(world.lines.size() == 1U);
+  local.refuses_filter.clear();
+  world.pass(6000);
+  BOOST_TEST(has_filter(world, "b"));
+  const unsigned connections = local.connections;
+  world.pass(100'000);
+  BOOST_TEST(local.connections == connections);
 }
 
 BOOST_AUTO_TEST_CASE(a_slow_broker_does_not_delay_the_lines_and_keeps_its_connection) {

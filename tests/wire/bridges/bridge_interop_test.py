@@ -164,7 +164,7 @@ def retained_messages_agree_again(place, protocol, port, start_far):
             far.close()
             far.enter_context(start_far())
             agree(near, "new")
-            near.wait_for_log("the other broker has no session of the bridge any more")
+            near.wait_for_log("the other broker has lost the earlier session")
         shutil.rmtree(f"{place}/near")
         with start_near() as near:
             agree(near, "new")

@@ -112,7 +112,7 @@ def test_a_paused_bridge_collects_again_when_its_session_ends():
         send(sender, "a", 3)
         until(lambda: "away" in site.ctl("clients", "$bridge/"), "the bridge has left the node")
         site.ctl("end", "$bridge/far", "--yes")
-        site.node.wait_for_log("Bridge far: its session at this node has ended")
+        site.node.wait_for_log("Bridge far: this node queues no messages of")
         until(lambda: "$bridge/far" in site.ctl("route", "b"), "its subscription")
         send(sender, "b", 3)
         site.ctl("bridge", "resume", "far")
