@@ -59,6 +59,12 @@ warm_unit = get_option('optimization') == '2' ? ['optimization=1'] : []
 root = include_directories('.')
 
 threads = dependency('threads')
+# A C++ library that was built for an old glibc, such as conda-forge's, times the waits of condition
+# variables by the wall clock. A step of that clock would then stop the disk thread.
+monotonic_waits = '_GLIBCXX_USE_PTHREAD_COND_CLOCKWAIT'
+if cpp.get_define(monotonic_waits, prefix: '#include <version>') == ''
+  add_project_arguments('-D' + monotonic_waits + '=1', language: 'cpp')
+endif
 absl_hash = dependency('absl_flat_hash_map')
 spdlog = dependency('spdlog')
 capnp_dep = dependency('capnp')

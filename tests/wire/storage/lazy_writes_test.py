@@ -3,10 +3,11 @@
 import re
 
 from tests.wire.admin.served import Served
+from tests.wire.clocks import DAY, WallClock
 from tests.wire.harness import OWN, folder, main
 from tests.wire.messages import publish_many
 from tests.wire.tenants.helpers import Lasting
-from tools.testbed import Node, check, equal
+from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import publish
 
 
@@ -19,6 +20,11 @@ def change_states(broker, count):
     return writer
 
 
+def syncs(broker):
+    text = broker.metrics_page()
+    return sum(map(float, re.findall(r"\nskald_log_sync_seconds_count.* (\S+)", text)))
+
+
 def retained(broker, count):
     reader = broker.subscriber("home/#")
     return {reader.next().topic for _ in range(count)}
@@ -27,13 +33,24 @@ def retained(broker, count):
 @OWN
 def test_they_are_visible_at_once_and_cost_few_syncs():
     with Served("") as broker:
-        def syncs():
-            text = broker.metrics_page()
-            return sum(map(float, re.findall(r"\nskald_log_sync_seconds_count.* (\S+)", text)))
-        before = syncs()
+        before = syncs(broker)
         change_states(broker, 200)
         equal(len(retained(broker, 200)), 200)
-        check(syncs() - before < 50, f"{syncs() - before} syncs")
+        check(syncs(broker) - before < 50, f"{syncs(broker) - before} syncs")
+
+
+@OWN
+def test_their_sync_does_not_wait_by_the_wall_clock():
+    """Only the node sees the step, so the kernel would let such a wait last for two days."""
+    with folder() as place:
+        clock = WallClock(place)
+        with clock.in_force(), Served("") as broker:
+            clock.step(2 * DAY)
+            broker.wait_for_log("the machine's clock is 2 d 0 h")
+            for _ in range(3):  # another write may bring one sync
+                before = syncs(broker)
+                change_states(broker, 1)
+                until(lambda: syncs(broker) > before, "a sync")
 
 
 @OWN
