@@ -48,8 +48,8 @@ constexpr Key kNamedKeys[] = {
    "port: 1883, with `tls` 8883. For WebSocket: `ws://host:port/path`, with `tls` `wss://`", {},
    kReload, Secret::in_url},
   {"bridge", "topics", in_bridge<&B::topics>, 0, kMaxBridgeTopics, "topic",
-   "topics to forward, as in Mosquitto's `topic` lines: PATTERN [out|in|both [QOS [LOCAL_PREFIX "
-   "[REMOTE_PREFIX]]]]", {}, kReload},
+   "topics to forward, as in Mosquitto's `topic` lines: PATTERN [DIRECTION [QOS [LOCAL_PREFIX "
+   "[REMOTE_PREFIX]]]], where DIRECTION is out, in or both", {}, kReload},
   {"bridge", "tenant", in_bridge<&B::tenant>, 0, 64, "",
    "tenant whose messages are forwarded; empty = the default tenant", {}, kReload},
   {"bridge", "protocol", in_bridge<&B::protocol>, 0, 0, "",

@@ -55,7 +55,8 @@ def main(site, questions):
             is_answered = any(hit.startswith(page) for hit in found for page in pages.split())
             answered += is_answered
             print("ok    " if is_answered else "missed", question, *found, sep="\n       ")
-    print(f"{answered} of {len(lines)} questions have their answer among the first three hits")
+    print(f"{answered} of {len(lines)} questions have their answer among the first three hits; "
+          f"the aim is {ANSWERED_SHARE:.0%}")
     return int(answered < ANSWERED_SHARE * len(lines))
 
 

@@ -107,7 +107,7 @@ function login(why = "") {
   el("label", {for: "token"}, "Token"),
   field,
   el("button.primary", {type: "submit"}, "Log in"),
-  el("p.hint", {id: "hint"}, "An administrator makes tokens with ", el("code", "skald token NAME"),
+  el("p.hint", {id: "hint"}, "An administrator makes tokens with ", el("code", "skald ctl token add NAME"),
     ". This page keeps yours until you close the tab. ", docsLink("tokens")));
   content.replaceChildren(form);
   field.focus();
