@@ -173,7 +173,7 @@ class Nats(Other):
 
 
 class Artemis(Other):
-    title = "ActiveMQ Artemis 2.57.0"
+    title = "ActiveMQ Artemis 2.58.0"
     advice = "`session_expiry_s` of at most 24 days, the default"
 
     @staticmethod

@@ -299,7 +299,7 @@ def trials_of_targets():
 
 def main():
     targets = {kind.__name__.lower(): (kind, its) for kind, its in trials_of_targets().items()}
-    parser = argparse.ArgumentParser(usage=__doc__)
+    parser = argparse.ArgumentParser(usage=__doc__.replace("%", "%%"))
     parser.add_argument("program")
     parser.add_argument("trial", nargs="*",
                         default=["bad", "hang", "recipes", "sparkplug", "trickle", "kills"])
