@@ -74,8 +74,7 @@ bool is_collecting(const setup::Step& step, const Node& node) {
     return tries.routes.find_inbox(name.tenant, filter, name.id);
   };
   const auto is_subscribed = [&](const TopicMap::Wanted& one) {
-    // Filters such as those of $SYS and of shared groups have no route to a session.
-    if (one.filter.starts_with('$')) return true;
+    if (!bridge::needs_route(one.filter)) return true;
     const dist::InboxRoute* route = route_of(one.filter);
     return route != nullptr &&
            route->value.id - topics.first_id(Side::local) < TopicMap::kIdsPerVersion;

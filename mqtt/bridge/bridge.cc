@@ -71,6 +71,7 @@ void Bridge::end_rest(std::uint64_t now_ms) {
   const bool tells = std::exchange(tell_next_, false) || settings_.only_collects();
   const Phase attempt = std::exchange(interrupted_, std::nullopt).value_or(Phase::calling_remote);
   interrupt_ms_ = now_ms + kCollectMs;
+  pause_end_ms_.reset();
   enter(tells ? Phase::calling_teller : attempt, now_ms + kAnswerMs);
 }
 
@@ -155,7 +156,7 @@ void Bridge::tick(std::uint64_t now_ms) {
   if (phase_ == Phase::releasing) stale_ids_.tick(now_ms);
   if (now_ms < deadline_ms_) {
     const bool attempts = phase_ == Phase::calling_remote || phase_ == Phase::greeting_remote;
-    if (!attempts || (state_told_ && !tell_next_) || now_ms < interrupt_ms_) return;
+    if (!attempts || state_told_ || now_ms < interrupt_ms_) return;
     interrupted_ = phase_;
     return enter(Phase::calling_teller, now_ms + kAnswerMs);
   }
@@ -174,22 +175,24 @@ void Bridge::ping(Side side) {
 
 /// While the bridge is not connected to the local node, its session there can expire or be ended,
 /// and a limit can refuse its subscriptions. New messages are then not queued. So the bridge
-/// subscribes again, with a backoff, for as long as a route is missing.
+/// subscribes again, with a backoff, for as long as a route is missing. It uses only the pauses
+/// between its attempts to connect, and so delays none of them.
 void Bridge::check_routes(std::uint64_t now_ms) {
-  if (!state_told_ || wants(Side::local) || now_ms < routes_check_ms_) return;
+  if (phase_ != Phase::resting || now_ms >= deadline_ms_ || now_ms < routes_check_ms_) return;
   const auto lacking = std::ranges::find_if(outgoing_, [this](const TopicMap::Wanted& one) {
-    return !one.filter.starts_with('$') && !settings_.has_route(one.filter);  // `$` has no routes
+    return needs_route(one.filter) && !settings_.has_route(one.filter);
   });
   routes_check_ms_ = now_ms + kSecond;
   if (lacking == outgoing_.end()) return void(renewals_ = 0);
-  if (renewals_ == 0 || now_ms - renewal_line_ms_ >= kRemindMs) {
-    renewal_line_ms_ = now_ms;
-    log(true, "this node queues no messages of " + config::quoted(lacking->filter) +
-                  " for it, as after the end of its session; it subscribes again");
+  if (now_ms >= renewal_line_ms_) {
+    renewal_line_ms_ = now_ms + kRemindMs;
+    log(true,
+        "this node queues no messages of " + config::quoted(lacking->filter) +
+            " for it, so it subscribes again; its session has ended, or a limit is in the way");
   }
   routes_check_ms_ = now_ms + backoff_ms(renewals_++);
-  tell_next_ = true;
-  if (phase_ == Phase::resting) rest(now_ms, 0);  // otherwise tick() interrupts the attempt
+  pause_end_ms_ = deadline_ms_;
+  enter(Phase::calling_teller, now_ms + kAnswerMs);
 }
 
 void Bridge::check_releasing(std::uint64_t now_ms) {
@@ -331,7 +334,7 @@ void Bridge::down(const std::string& why, std::uint64_t now_ms) {
     last_why_ = why;
     last_why_ms_ = now_ms;
   }
-  tell_next_ |= !state_told_;
+  tell_next_ = !state_told_;
   rest(now_ms, tell_next_ ? 0 : next_pause_ms());
 }
 
@@ -447,7 +450,6 @@ void Bridge::collect() {
 /// removed lines, and then publishes that the bridge is down. The PUBACK of this message also shows
 /// that the subscriptions are done.
 void Bridge::on_teller(std::uint64_t now_ms) {
-  tell_next_ = false;
   collect();
   std::set<std::string> kept{std::string(kReleaseNote), drained_note(relay_.topics())};
   for (const auto& one : relay_.topics().subscriptions(Side::local)) kept.insert(one.filter);
@@ -464,6 +466,7 @@ void Bridge::on_told(std::uint64_t now_ms) {
   state_told_ = true;
   say_goodbye(Side::local);
   if (settings_.only_collects()) return enter(Phase::resting, UINT64_MAX);
+  if (pause_end_ms_) return enter(Phase::resting, *pause_end_ms_);
   rest(now_ms, interrupted_ ? 0 : next_pause_ms());
 }
 
@@ -504,7 +507,7 @@ void Bridge::follow(StaleIds::Next next, std::uint64_t now_ms) {
 void Bridge::go_up(std::uint64_t now_ms) {
   enter(Phase::up, 0);
   up_ms_ = now_ms;
-  announced_ = tell_next_ = false;
+  announced_ = false;
   waits_ = owed_state_ = {};
   for (const Side side : {Side::local, Side::remote}) {
     const bool wanted = side == Side::remote && settings_.options.clean_start;

@@ -161,7 +161,8 @@ class Bridge {
   const std::vector<TopicMap::Wanted> outgoing_ = relay_.topics().subscriptions(Side::local);
   std::uint64_t routes_check_ms_ = 0;  // when check_routes() looks again
   unsigned renewals_ = 0;              // of the local subscriptions, since all were last there
-  std::uint64_t renewal_line_ms_ = 0;  // when a renewal was last logged
+  std::uint64_t renewal_line_ms_ = 0;  // no renewal is logged before this time
+  std::optional<std::uint64_t> pause_end_ms_;  // of the pause that a renewal has interrupted
   StaleIds stale_ids_{relay_};
   LocalSession session_;  // as the node's last CONNACK describes it
   Phase phase_ = Phase::stopped;
@@ -191,7 +192,7 @@ class Bridge {
   std::uint64_t up_ms_ = 0;      // when Phase::up began
   bool awaits_connack_ = false;  // the other broker has not answered the last CONNECT
   bool announced_ = false;       // this connection has been announced as up
-  bool tell_next_ = false;       // subscribe and tell the state before the next attempt
+  bool tell_next_ = false;       // publish that the bridge is down before the next attempt
   bool state_told_ = false;  // the bridge has published its state at the local node since start()
   unsigned failures_ = 0;    // failures since the last stable connection
   std::uint64_t connects_ = 0;

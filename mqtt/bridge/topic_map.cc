@@ -8,11 +8,16 @@
 #include "mqtt/auth/filters.h"
 #include "mqtt/bridge/former_topics.h"
 #include "mqtt/codec/packets.h"
+#include "mqtt/topic/streams.h"
 #include "mqtt/topic/topic.h"
 
 namespace skald::bridge {
 
 static_assert(config::kMaxBridgeTopics <= TopicMap::kIdsPerVersion);
+
+bool needs_route(std::string_view filter) {
+  return !filter.starts_with("$SYS") && !topic::is_shared(filter) && !topic::is_stream(filter);
+}
 
 TopicMap::TopicMap(const config::BridgeOptions& options) {
   add_version(options.topics);

@@ -19,6 +19,10 @@
 
 namespace skald::bridge {
 
+/// False for the filters that may work without a route to the session: those of $SYS, of shared
+/// groups and of streams.
+bool needs_route(std::string_view filter);
+
 class TopicMap {
  public:
   /// The subscription identifiers of one version begin at a multiple of this.

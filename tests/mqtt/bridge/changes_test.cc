@@ -132,7 +132,7 @@ BOOST_AUTO_TEST_CASE(a_bridge_without_a_connection_collects_again_when_its_sessi
       world.pass(seconds * 1000);
       const unsigned connections = local.connections;
       local.lose_session();
-      world.pass(Bridge::kCollectMs + 500);
+      world.pass(2000 + (why == Why::unanswered ? 5 * Bridge::kAnswerMs : 0));
       BOOST_TEST_REQUIRE(has_filter(world, "a"));
       BOOST_TEST(local.connections == connections + 1);
     }
@@ -147,9 +147,9 @@ BOOST_AUTO_TEST_CASE(a_bridge_without_a_connection_collects_again_when_its_sessi
 }
 
 BOOST_AUTO_TEST_CASE(a_paused_bridge_repeats_only_a_refused_subscription_and_backs_off) {
-  World world(paused({"a out 1", "b out 1", "$SYS/c out 0"}));
+  World world(paused({"a out 1", "$aws/b out 1", "$SYS/c out 0"}));
   FakeBroker& local = world.brokers[Side::local];
-  local.refuses_filter = "b";
+  local.refuses_filter = "$aws/b";
   world.pass(1000);
   local.closes_at_filter = "a";
   world.pass(100'000);
@@ -157,10 +157,27 @@ BOOST_AUTO_TEST_CASE(a_paused_bridge_repeats_only_a_refused_subscription_and_bac
   BOOST_TEST(world.lines.size() == 1U);
   local.refuses_filter.clear();
   world.pass(6000);
-  BOOST_TEST(has_filter(world, "b"));
+  BOOST_TEST(has_filter(world, "$aws/b"));
   const unsigned connections = local.connections;
   world.pass(100'000);
   BOOST_TEST(local.connections == connections);
+}
+
+BOOST_AUTO_TEST_CASE(renewals_delay_no_attempt_to_connect) {
+  for (const unsigned retry_max_s : {1U, 10U, 300U}) {
+    const auto attempts = [retry_max_s](const char* refused) {
+      Settings settings = settings_of({"a out 1"});
+      settings.options.retry_max_s = retry_max_s;
+      World world(settings);
+      world.brokers[Side::local].refuses_filter = refused;
+      world.brokers[Side::remote].greets = [](const codec::Connect&) { return std::string(); };
+      world.pass(2'000'000);
+      return world.brokers[Side::remote].connections;
+    };
+    const unsigned usual = attempts(""), with_renewals = attempts("a");
+    BOOST_TEST(with_renewals >= usual * 9 / 10);
+    BOOST_TEST(with_renewals <= usual * 11 / 10);
+  }
 }
 
 BOOST_AUTO_TEST_CASE(a_slow_broker_does_not_delay_the_lines_and_keeps_its_connection) {
