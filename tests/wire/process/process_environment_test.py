@@ -11,7 +11,7 @@ import time
 from tests.wire.admin.monitored import Seen, hashed, of, two_tenants, user, values_of
 from tests.wire.harness import OWN, Skip, folder, main, slow
 from tests.wire.nodes import run_config
-from tools.testbed import Configured, Node, check, equal, read_file, run, until
+from tools.testbed import Configured, Node, check, equal, free_ports, read_file, run, until
 from tools.testbed.packets import connect, publish, suback, subscribe
 
 
@@ -62,8 +62,9 @@ def test_listens_on_both_addresses_of_localhost():
                 with socket.create_connection((address, broker.port), 10) as link:
                     link.sendall(connect("local", 4))
                     equal(link.recv(4), b"\x20\x02\0\0", f"anonymous on {address}")
-    with socket.create_server(("::1", 0), family=socket.AF_INET6) as other:
-        code, _, error = run("node", "--port", str(other.getsockname()[1]))
+    port, = free_ports(1)  # otherwise another test may have that port at 127.0.0.1
+    with socket.create_server(("::1", port), family=socket.AF_INET6):
+        code, _, error = run("node", "--port", str(port))
         equal(code, 1, "half of the clients would go elsewhere")
         check("::1" in error and "in use" in error, error)
 
