@@ -132,7 +132,7 @@ BOOST_AUTO_TEST_CASE(a_bridge_without_a_connection_collects_again_when_its_sessi
       world.pass(seconds * 1000);
       const unsigned connections = local.connections;
       local.lose_session();
-      world.pass(2000 + (why == Why::unanswered ? 5 * Bridge::kAnswerMs : 0));
+      world.pass(2000 + (why == Why::unanswered ? 60'000 : 0));  // the bounds of gap 102
       BOOST_TEST_REQUIRE(has_filter(world, "a"));
       BOOST_TEST(local.connections == connections + 1);
     }
