@@ -1,12 +1,12 @@
 absl_map = dependency('absl_flat_hash_map')
 absl_btree = dependency('absl_btree')
 
-subdir('codec')
-subdir('topic')
+subdir('protocol/codec')
+subdir('protocol/topic')
 subdir('tenant')
 
 publication_lib = static_library('skald_publication',
-  files('publication.cc', 'publication_codec.cc', 'tombstones.cc'),
+  files('protocol/publication.cc', 'protocol/publication_codec.cc', 'tombstones.cc'),
   include_directories: root, dependencies: [codec])
 publication = declare_dependency(link_with: publication_lib, dependencies: [codec, budget])
 
@@ -17,8 +17,8 @@ subdir('inbox')
 subdir('retain')
 subdir('records')
 subdir('auth')
-subdir('websocket')
-subdir('client')
+subdir('protocol/websocket')
+subdir('protocol/client')
 subdir('bridge')
 subdir('sink')
 subdir('setup')

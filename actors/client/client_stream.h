@@ -20,7 +20,7 @@
 #include "actors/net/websocket_client.h"
 #include "config/bridges.h"
 #include "mqtt/auth/identity.h"
-#include "mqtt/client/stream.h"
+#include "mqtt/protocol/client/stream.h"
 
 namespace skald::actors {
 

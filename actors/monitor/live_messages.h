@@ -13,7 +13,7 @@
 #include "actors/http/server.h"
 #include "mqtt/admin/operations/topics.h"
 #include "mqtt/api/api_handler.h"
-#include "mqtt/client/operator_client.h"
+#include "mqtt/protocol/client/operator_client.h"
 
 namespace skald::actors {
 

@@ -15,7 +15,7 @@
 #include "actors/net/transport.h"
 #include "config/networks.h"
 #include "config/options.h"
-#include "mqtt/websocket/handshake.h"
+#include "mqtt/protocol/websocket/handshake.h"
 
 namespace skald::actors::net {
 

@@ -8,7 +8,7 @@
 
 #include "actors/net/encoded.h"
 #include "config/base/assert.h"
-#include "mqtt/websocket/handshake.h"
+#include "mqtt/protocol/websocket/handshake.h"
 
 namespace skald::actors::net {
 namespace {

@@ -11,7 +11,7 @@
 #include <string_view>
 
 #include "actors/net/transport.h"
-#include "mqtt/websocket/handshake.h"
+#include "mqtt/protocol/websocket/handshake.h"
 
 namespace skald::actors::net {
 

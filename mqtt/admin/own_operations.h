@@ -13,7 +13,7 @@
 #include "mqtt/admin/operations/users.h"
 #include "mqtt/admin/planning.h"
 #include "mqtt/admin/status_rounds.h"
-#include "mqtt/client/operator_client.h"
+#include "mqtt/protocol/client/operator_client.h"
 
 namespace skald::admin {
 

@@ -21,10 +21,10 @@
 #include "mqtt/api/token_hash.h"
 #include "mqtt/auth/confinement.h"
 #include "mqtt/auth/listed_names.h"
+#include "mqtt/protocol/topic/delayed.h"
+#include "mqtt/protocol/topic/topic.h"
 #include "mqtt/queue/names.h"
 #include "mqtt/records/state.h"
-#include "mqtt/topic/delayed.h"
-#include "mqtt/topic/topic.h"
 
 namespace skald::api {
 

@@ -14,8 +14,8 @@
 
 #include "config/options.h"
 #include "mqtt/auth/identity.h"
-#include "mqtt/codec/packets.h"
-#include "mqtt/codec/types.h"
+#include "mqtt/protocol/codec/packets.h"
+#include "mqtt/protocol/codec/types.h"
 
 namespace skald::auth {
 

@@ -6,7 +6,7 @@
 #include <bit>
 #include <utility>
 
-#include "mqtt/topic/streams.h"
+#include "mqtt/protocol/topic/streams.h"
 
 namespace skald::auth {
 

@@ -8,7 +8,7 @@
 #include <cstdint>
 
 #include "mqtt/auth/identity.h"
-#include "mqtt/codec/types.h"
+#include "mqtt/protocol/codec/types.h"
 
 struct json_t;
 

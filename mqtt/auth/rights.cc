@@ -8,8 +8,8 @@
 #include "config/listener_topics.h"
 #include "mqtt/auth/filters.h"
 #include "mqtt/auth/placeholders.h"
-#include "mqtt/codec/utf8.h"
-#include "mqtt/topic/streams.h"
+#include "mqtt/protocol/codec/utf8.h"
+#include "mqtt/protocol/topic/streams.h"
 
 namespace skald::auth {
 

@@ -24,7 +24,7 @@
 #include <string_view>
 #include <vector>
 
-#include "mqtt/codec/types.h"
+#include "mqtt/protocol/codec/types.h"
 
 namespace skald::auth {
 

@@ -7,7 +7,7 @@
 #include "config/base/units.h"
 #include "config/keys.h"
 #include "mqtt/auth/stored_user.h"
-#include "mqtt/topic/topic.h"
+#include "mqtt/protocol/topic/topic.h"
 
 namespace skald::auth {
 

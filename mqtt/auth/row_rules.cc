@@ -8,7 +8,7 @@
 #include "config/problems/symptoms.h"
 #include "mqtt/auth/given_rules.h"
 #include "mqtt/auth/json.h"
-#include "mqtt/topic/topic.h"
+#include "mqtt/protocol/topic/topic.h"
 
 namespace skald::auth {
 

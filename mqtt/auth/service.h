@@ -12,7 +12,7 @@
 #include "mqtt/auth/authority.h"
 #include "mqtt/auth/login_answer.h"
 #include "mqtt/auth/service_rights.h"
-#include "mqtt/codec/packets.h"
+#include "mqtt/protocol/codec/packets.h"
 
 namespace skald::auth {
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "config/keys.h"
-#include "mqtt/codec/reasons.h"
+#include "mqtt/protocol/codec/reasons.h"
 
 namespace skald::bridge {
 

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "config/options.h"
-#include "mqtt/codec/types.h"
+#include "mqtt/protocol/codec/types.h"
 
 namespace skald::bridge {
 

@@ -8,7 +8,7 @@
 #include "mqtt/bridge/dialects.h"
 #include "mqtt/bridge/settings.h"
 #include "mqtt/bridge/side.h"
-#include "mqtt/codec/packets.h"
+#include "mqtt/protocol/codec/packets.h"
 
 namespace skald::bridge {
 

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "mqtt/codec/limits.h"
+#include "mqtt/protocol/codec/limits.h"
 
 namespace skald::bridge {
 namespace {

@@ -15,7 +15,7 @@
 
 #include "mqtt/bridge/side.h"
 #include "mqtt/bridge/topic_map.h"
-#include "mqtt/codec/packets.h"
+#include "mqtt/protocol/codec/packets.h"
 
 namespace skald::bridge {
 
@@ -31,7 +31,7 @@ struct LocalSession {
   bool holds_ids = false;              ///< it has QoS 2 messages from the bridge that await PUBREL
   std::vector<std::string> filters{};  ///< its subscriptions, notes included
 
-  /// Leaves out the filters beyond the limits of mqtt/codec/limits.h.
+  /// Leaves out the filters beyond the limits of mqtt/protocol/codec/limits.h.
   codec::UserProperties to_properties() const;
   static LocalSession of(const codec::UserProperties& properties);
 

@@ -5,8 +5,8 @@
 #include <optional>
 #include <utility>
 
-#include "mqtt/codec/encoder.h"
-#include "mqtt/codec/reasons.h"
+#include "mqtt/protocol/codec/encoder.h"
+#include "mqtt/protocol/codec/reasons.h"
 
 namespace skald::bridge {
 

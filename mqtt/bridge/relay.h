@@ -24,7 +24,7 @@
 #include "mqtt/bridge/side.h"
 #include "mqtt/bridge/subscriber.h"
 #include "mqtt/bridge/topic_map.h"
-#include "mqtt/client/client.h"
+#include "mqtt/protocol/client/client.h"
 
 namespace skald::bridge {
 

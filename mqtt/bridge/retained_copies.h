@@ -13,7 +13,7 @@
 #include <string_view>
 #include <unordered_set>
 
-#include "mqtt/topic/topic.h"
+#include "mqtt/protocol/topic/topic.h"
 
 namespace skald::bridge {
 

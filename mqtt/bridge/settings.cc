@@ -1,6 +1,6 @@
 #include "mqtt/bridge/settings.h"
 
-#include "mqtt/topic/topic.h"
+#include "mqtt/protocol/topic/topic.h"
 
 namespace skald::bridge {
 

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "mqtt/client/client.h"
+#include "mqtt/protocol/client/client.h"
 
 namespace skald::bridge {
 

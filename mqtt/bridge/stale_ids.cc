@@ -1,6 +1,6 @@
 #include "mqtt/bridge/stale_ids.h"
 
-#include "mqtt/codec/reasons.h"
+#include "mqtt/protocol/codec/reasons.h"
 
 namespace skald::bridge {
 

@@ -11,7 +11,7 @@
 
 #include "config/options.h"
 #include "mqtt/auth/identity.h"
-#include "mqtt/topic/topic.h"
+#include "mqtt/protocol/topic/topic.h"
 
 namespace skald::bridge {
 

@@ -5,7 +5,7 @@
 
 #include "mqtt/auth/filters.h"
 #include "mqtt/bridge/local_session.h"
-#include "mqtt/topic/topic.h"
+#include "mqtt/protocol/topic/topic.h"
 
 namespace skald::bridge {
 

@@ -22,7 +22,7 @@
 
 #include "mqtt/bridge/side.h"
 #include "mqtt/bridge/topic_map.h"
-#include "mqtt/codec/packets.h"
+#include "mqtt/protocol/codec/packets.h"
 
 namespace skald::bridge {
 

@@ -7,9 +7,9 @@
 #include "config/bridges.h"
 #include "mqtt/auth/filters.h"
 #include "mqtt/bridge/former_topics.h"
-#include "mqtt/codec/packets.h"
-#include "mqtt/topic/streams.h"
-#include "mqtt/topic/topic.h"
+#include "mqtt/protocol/codec/packets.h"
+#include "mqtt/protocol/topic/streams.h"
+#include "mqtt/protocol/topic/topic.h"
 
 namespace skald::bridge {
 

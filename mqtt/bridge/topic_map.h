@@ -15,7 +15,7 @@
 
 #include "config/options.h"
 #include "mqtt/bridge/side.h"
-#include "mqtt/codec/types.h"
+#include "mqtt/protocol/codec/types.h"
 
 namespace skald::bridge {
 

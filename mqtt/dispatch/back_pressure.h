@@ -30,7 +30,7 @@
 #include <vector>
 
 #include "mqtt/dispatch/pause.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 #include "mqtt/session/session.h"
 
 namespace skald::dispatch {

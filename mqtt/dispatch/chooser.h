@@ -16,7 +16,7 @@
 #include <unordered_map>
 
 #include "config/base/random.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 
 namespace skald::dispatch {
 

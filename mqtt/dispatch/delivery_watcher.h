@@ -5,7 +5,7 @@
 // it.
 #pragma once
 
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 #include "mqtt/session/session.h"
 
 namespace skald::dispatch {

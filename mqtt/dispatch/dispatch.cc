@@ -9,9 +9,9 @@
 #include "config/filters.h"
 #include "config/problems/kinds.h"
 #include "mqtt/bridge/bridge_list.h"
+#include "mqtt/protocol/topic/topic.h"
 #include "mqtt/queue/names.h"
 #include "mqtt/sink/sink_list.h"
-#include "mqtt/topic/topic.h"
 
 namespace skald::dispatch {
 

@@ -35,9 +35,9 @@
 #include "mqtt/dispatch/to_nodes.h"
 #include "mqtt/dist/route_snapshot.h"
 #include "mqtt/inbox/types.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
+#include "mqtt/protocol/topic/delayed.h"
 #include "mqtt/session/session.h"
-#include "mqtt/topic/delayed.h"
 #include "mqtt/trace/event.h"
 #include "mqtt/wire/delivery_channel.h"
 

@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 
 namespace skald::dispatch {
 

@@ -17,7 +17,7 @@
 #include <tuple>
 #include <utility>
 
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 
 namespace skald::dispatch {
 

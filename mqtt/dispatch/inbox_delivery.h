@@ -24,7 +24,7 @@
 #include <vector>
 
 #include "mqtt/dist/route_snapshot.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 
 namespace skald::dispatch {
 

@@ -17,7 +17,7 @@
 
 #include "mqtt/dispatch/receivers.h"
 #include "mqtt/dist/route_snapshot.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 #include "mqtt/session/delivery.h"
 
 namespace skald::dispatch {

@@ -17,11 +17,11 @@
 #include <utility>
 #include <vector>
 
-#include "mqtt/codec/packets.h"
 #include "mqtt/dist/route_snapshot.h"
 #include "mqtt/dist/route_table.h"
-#include "mqtt/topic/counted.h"
-#include "mqtt/topic/tenant_tries.h"
+#include "mqtt/protocol/codec/packets.h"
+#include "mqtt/protocol/topic/counted.h"
+#include "mqtt/protocol/topic/tenant_tries.h"
 
 namespace skald::session {
 class Session;

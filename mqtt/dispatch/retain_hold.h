@@ -25,7 +25,7 @@
 #include <utility>
 #include <vector>
 
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 #include "mqtt/retain/types.h"
 
 namespace skald::dispatch {

@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "mqtt/dispatch/match_cache.h"
-#include "mqtt/topic/topic.h"
+#include "mqtt/protocol/topic/topic.h"
 
 namespace skald::dispatch {
 

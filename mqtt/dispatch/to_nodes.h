@@ -14,7 +14,7 @@
 
 #include "config/base/ids.h"
 #include "mqtt/dist/types.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 #include "mqtt/wire/delivery_item.h"
 
 namespace skald::dispatch {

@@ -4,7 +4,7 @@
 #include <variant>
 
 #include "config/base/fields.h"
-#include "mqtt/topic/topic.h"
+#include "mqtt/protocol/topic/topic.h"
 
 namespace skald::dist {
 namespace {

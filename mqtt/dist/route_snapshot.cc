@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 
 namespace skald::dist {
 

@@ -17,9 +17,9 @@
 
 #include "config/base/ids.h"
 #include "mqtt/dist/types.h"
-#include "mqtt/topic/counted.h"
-#include "mqtt/topic/persistent_map.h"
-#include "mqtt/topic/tenant_tries.h"
+#include "mqtt/protocol/topic/counted.h"
+#include "mqtt/protocol/topic/persistent_map.h"
+#include "mqtt/protocol/topic/tenant_tries.h"
 
 namespace skald::dist {
 

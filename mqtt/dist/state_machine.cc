@@ -7,8 +7,8 @@
 #include "config/base/assert.h"
 #include "config/base/coding.h"
 #include "mqtt/dist/keys.h"
+#include "mqtt/protocol/topic/topic.h"
 #include "mqtt/queue/names.h"
-#include "mqtt/topic/topic.h"
 
 namespace skald::dist {
 namespace {

@@ -22,7 +22,7 @@
 #include <vector>
 
 #include "config/base/ids.h"
-#include "mqtt/codec/types.h"
+#include "mqtt/protocol/codec/types.h"
 #include "mqtt/queue/names.h"
 #include "mqtt/stream/layout.h"
 #include "mqtt/stream/names.h"

@@ -1,6 +1,6 @@
 #include "mqtt/inbox/codec.h"
 
-#include "mqtt/publication_codec.h"
+#include "mqtt/protocol/publication_codec.h"
 
 namespace skald::inbox {
 

@@ -8,8 +8,8 @@
 #include "config/base/coding.h"
 #include "mqtt/inbox/codec.h"
 #include "mqtt/inbox/state_machine.h"
+#include "mqtt/protocol/topic/topic.h"
 #include "mqtt/tenant/cost.h"
-#include "mqtt/topic/topic.h"
 
 namespace skald::inbox {
 

@@ -11,9 +11,9 @@
 #include <string_view>
 #include <vector>
 
-#include "mqtt/codec/packets.h"
-#include "mqtt/publication.h"
-#include "mqtt/topic/streams.h"
+#include "mqtt/protocol/codec/packets.h"
+#include "mqtt/protocol/publication.h"
+#include "mqtt/protocol/topic/streams.h"
 
 namespace skald::inbox {
 

@@ -5,7 +5,7 @@
 
 #include "config/base/fields.h"
 #include "mqtt/inbox/keys.h"
-#include "mqtt/publication_codec.h"
+#include "mqtt/protocol/publication_codec.h"
 
 namespace skald::inbox {
 namespace {

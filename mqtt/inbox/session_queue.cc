@@ -9,10 +9,10 @@
 #include "config/base/assert.h"
 #include "mqtt/inbox/guards.h"
 #include "mqtt/inbox/state_machine.h"
+#include "mqtt/protocol/topic/topic.h"
 #include "mqtt/queue/guards.h"
 #include "mqtt/tenant/budget_guards.h"
 #include "mqtt/tenant/cost.h"
-#include "mqtt/topic/topic.h"
 
 namespace skald::inbox {
 namespace {

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "mqtt/inbox/state_machine.h"
+#include "mqtt/protocol/topic/streams.h"
 #include "mqtt/tenant/cost.h"
-#include "mqtt/topic/streams.h"
 
 namespace skald::inbox {
 

@@ -22,13 +22,13 @@
 #include <vector>
 
 #include "config/base/ids.h"
-#include "mqtt/codec/packets.h"
-#include "mqtt/codec/types.h"
 #include "mqtt/inbox/deletion.h"
 #include "mqtt/inbox/end_reason.h"
 #include "mqtt/inbox/name.h"
 #include "mqtt/inbox/receipt.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/codec/packets.h"
+#include "mqtt/protocol/codec/types.h"
+#include "mqtt/protocol/publication.h"
 #include "mqtt/queue/types.h"
 #include "mqtt/stream/types.h"
 

@@ -4,9 +4,9 @@
 #include <optional>
 #include <utility>
 
-#include "mqtt/codec/decoder.h"
-#include "mqtt/codec/encoder.h"
-#include "mqtt/topic/topic.h"
+#include "mqtt/protocol/codec/decoder.h"
+#include "mqtt/protocol/codec/encoder.h"
+#include "mqtt/protocol/topic/topic.h"
 
 namespace skald::mosquitto {
 namespace {

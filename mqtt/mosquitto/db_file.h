@@ -19,7 +19,7 @@
 #include <vector>
 
 #include "config/base/result.h"
-#include "mqtt/codec/packets.h"
+#include "mqtt/protocol/codec/packets.h"
 
 namespace skald::mosquitto {
 

@@ -5,7 +5,7 @@
 
 #include "config/base/coding.h"
 #include "config/problems/kinds.h"
-#include "mqtt/topic/topic.h"
+#include "mqtt/protocol/topic/topic.h"
 
 namespace skald::problem {
 namespace {

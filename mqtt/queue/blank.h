@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 
 namespace skald::queue {
 

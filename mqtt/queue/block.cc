@@ -4,7 +4,7 @@
 #include <map>
 
 #include "mqtt/presence_guards.h"
-#include "mqtt/publication_codec.h"
+#include "mqtt/protocol/publication_codec.h"
 #include "mqtt/queue/queue.h"
 
 namespace skald::queue {

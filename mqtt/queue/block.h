@@ -9,7 +9,7 @@
 #include <optional>
 #include <string>
 
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 #include "mqtt/queue/types.h"
 
 namespace skald::queue {

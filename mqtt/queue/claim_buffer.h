@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <list>
 
-#include "mqtt/publication_codec.h"
+#include "mqtt/protocol/publication_codec.h"
 #include "mqtt/queue/types.h"
 
 namespace skald::queue {

@@ -9,9 +9,9 @@
 #include <string>
 #include <string_view>
 
+#include "mqtt/protocol/topic/streams.h"
+#include "mqtt/protocol/topic/topic.h"
 #include "mqtt/queue/types.h"
-#include "mqtt/topic/streams.h"
-#include "mqtt/topic/topic.h"
 
 namespace skald::queue {
 
@@ -39,7 +39,7 @@ inline bool is_valid_id(std::string_view id) {
   return parsed.ok() && parsed.shared() && !id.starts_with(topic::kQueue);
 }
 
-/// The queue in which a tenant's delayed messages wait (mqtt/topic/delayed.h). It counts as
+/// The queue in which a tenant's delayed messages wait (mqtt/protocol/topic/delayed.h). It counts as
 /// declared, but the first Append creates it, and it has no route and no members.
 inline constexpr std::string_view kDelayedName = "$delayed";
 inline constexpr std::string_view kDelayedId = "$share/$delayed/$delayed/#";

@@ -16,8 +16,8 @@
 #include <vector>
 
 #include "config/base/ids.h"
-#include "mqtt/codec/types.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/codec/types.h"
+#include "mqtt/protocol/publication.h"
 
 namespace skald::queue {
 
@@ -155,7 +155,7 @@ struct Append {
   Room room = Room::any;
   std::vector<Head> heads{};
   std::vector<Once> once{};
-  std::string block{};  ///< publications (mqtt/publication_codec.h), one after the other
+  std::string block{};  ///< publications (mqtt/protocol/publication_codec.h), one after the other
   /// The publishes that the sender has refused for this queue since its last Append, to be counted.
   std::uint64_t refused = 0;
 

@@ -3,7 +3,7 @@
 #include <variant>
 
 #include "config/base/assert.h"
-#include "mqtt/publication_codec.h"
+#include "mqtt/protocol/publication_codec.h"
 
 namespace skald::retain {
 

@@ -6,7 +6,7 @@
 #include <functional>
 #include <string_view>
 
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 
 namespace skald::retain {
 

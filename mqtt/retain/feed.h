@@ -20,8 +20,8 @@
 #include <utility>
 #include <vector>
 
-#include "mqtt/codec/types.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/codec/types.h"
+#include "mqtt/protocol/publication.h"
 #include "mqtt/retain/state_machine.h"
 
 namespace skald::retain {

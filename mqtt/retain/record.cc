@@ -1,7 +1,7 @@
 #include "mqtt/retain/record.h"
 
 #include "config/base/fields.h"
-#include "mqtt/topic/topic.h"
+#include "mqtt/protocol/topic/topic.h"
 
 namespace skald::retain {
 

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "config/base/result.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 #include "mqtt/retain/entry.h"
 
 namespace skald::retain {

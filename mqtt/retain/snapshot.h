@@ -16,8 +16,8 @@
 #include <utility>
 #include <vector>
 
+#include "mqtt/protocol/topic/tenant_tries.h"
 #include "mqtt/retain/entry.h"
-#include "mqtt/topic/tenant_tries.h"
 
 namespace skald::retain {
 

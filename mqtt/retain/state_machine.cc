@@ -6,9 +6,9 @@
 #include "config/base/assert.h"
 #include "mqtt/inbox/types.h"
 #include "mqtt/process_guards.h"
+#include "mqtt/protocol/topic/topic.h"
 #include "mqtt/retain/record.h"
 #include "mqtt/tenant/budget_guards.h"
-#include "mqtt/topic/topic.h"
 
 namespace skald::retain {
 

@@ -22,7 +22,7 @@
 #include <vector>
 
 #include "kv/range/state_machine.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 #include "mqtt/retain/snapshot.h"
 #include "mqtt/retain/types.h"
 #include "mqtt/tenant/cost.h"

@@ -7,7 +7,7 @@
 #include <variant>
 #include <vector>
 
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 
 namespace skald::retain {
 

@@ -1,5 +1,5 @@
 #include "mqtt/inbox/keys.h"
-#include "mqtt/publication_codec.h"
+#include "mqtt/protocol/publication_codec.h"
 #include "mqtt/salvage/holes.h"
 #include "mqtt/stream/read.h"
 

@@ -2,7 +2,7 @@
 #include <set>
 
 #include "mqtt/inbox/keys.h"
-#include "mqtt/publication_codec.h"
+#include "mqtt/protocol/publication_codec.h"
 #include "mqtt/queue/block.h"
 #include "mqtt/queue/codec.h"
 #include "mqtt/queue/queue.h"

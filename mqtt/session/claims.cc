@@ -3,7 +3,7 @@
 
 #include "config/base/assert.h"
 #include "config/base/random.h"
-#include "mqtt/codec/encoder.h"
+#include "mqtt/protocol/codec/encoder.h"
 #include "mqtt/session/persistent.h"
 #include "mqtt/session/session.h"
 #include "mqtt/trace/event.h"

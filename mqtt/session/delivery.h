@@ -10,9 +10,9 @@
 #include <string>
 #include <string_view>
 
-#include "mqtt/codec/encoder.h"
-#include "mqtt/codec/types.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/codec/encoder.h"
+#include "mqtt/protocol/codec/types.h"
+#include "mqtt/protocol/publication.h"
 
 namespace skald::session {
 

@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "config/base/assert.h"
+#include "mqtt/protocol/topic/mount.h"
 #include "mqtt/session/session.h"
-#include "mqtt/topic/mount.h"
 
 namespace skald::session {
 

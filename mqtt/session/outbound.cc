@@ -7,7 +7,7 @@
 
 #include "config/base/assert.h"
 #include "config/problems/kinds.h"
-#include "mqtt/codec/encoder.h"
+#include "mqtt/protocol/codec/encoder.h"
 #include "mqtt/session/persistent.h"
 #include "mqtt/session/session.h"
 #include "mqtt/trace/event.h"

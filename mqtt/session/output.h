@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 
 namespace skald::session {
 

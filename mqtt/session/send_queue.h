@@ -17,8 +17,8 @@
 #include <memory>
 #include <vector>
 
-#include "mqtt/codec/types.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/codec/types.h"
+#include "mqtt/protocol/publication.h"
 #include "mqtt/session/output.h"
 #include "mqtt/tenant/budget.h"
 

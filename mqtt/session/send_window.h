@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <memory>
 
-#include "mqtt/codec/types.h"
+#include "mqtt/protocol/codec/types.h"
 #include "mqtt/session/delivery.h"
 
 namespace skald::session {

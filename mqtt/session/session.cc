@@ -7,13 +7,13 @@
 #include <utility>
 
 #include "config/base/assert.h"
-#include "mqtt/codec/encoder.h"
-#include "mqtt/codec/reasons.h"
-#include "mqtt/codec/utf8.h"
+#include "mqtt/protocol/codec/encoder.h"
+#include "mqtt/protocol/codec/reasons.h"
+#include "mqtt/protocol/codec/utf8.h"
+#include "mqtt/protocol/topic/mount.h"
+#include "mqtt/protocol/topic/topic.h"
 #include "mqtt/session/persistent.h"
 #include "mqtt/session/session_write.h"
-#include "mqtt/topic/mount.h"
-#include "mqtt/topic/topic.h"
 
 namespace skald::session {
 

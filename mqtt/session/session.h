@@ -26,10 +26,10 @@
 #include <utility>
 #include <vector>
 
-#include "mqtt/codec/decoder.h"
-#include "mqtt/codec/packets.h"
-#include "mqtt/codec/types.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/codec/decoder.h"
+#include "mqtt/protocol/codec/packets.h"
+#include "mqtt/protocol/codec/types.h"
+#include "mqtt/protocol/publication.h"
 #include "mqtt/session/delivery.h"
 #include "mqtt/session/limits.h"
 #include "mqtt/session/output.h"
@@ -202,7 +202,7 @@ class Session {
   }
   void acknowledge_deferred(std::uint32_t ticket, codec::ReasonCode reason);
   /// Gives the negative ack of this ticket a Reason String, as far as the client allows one
-  /// [MQTT-3.1.2-29]. For `is_final`, see mqtt/final_refusal.h.
+  /// [MQTT-3.1.2-29]. For `is_final`, see mqtt/protocol/final_refusal.h.
   void explain(std::uint32_t ticket, std::string_view why, bool is_final);
   /// The ticket of the oldest deferred ack, for which all later acks wait. Absent if none is
   /// deferred.

@@ -5,7 +5,7 @@
 #include <string>
 #include <type_traits>
 
-#include "mqtt/codec/encoder.h"
+#include "mqtt/protocol/codec/encoder.h"
 #include "mqtt/session/session.h"
 
 namespace skald::session {

@@ -23,8 +23,8 @@
 #include <cstdint>
 #include <optional>
 
-#include "mqtt/codec/types.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/codec/types.h"
+#include "mqtt/protocol/publication.h"
 #include "mqtt/session/delivery.h"
 #include "mqtt/session/stored.h"
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "mqtt/codec/reasons.h"
+#include "mqtt/protocol/codec/reasons.h"
 #include "mqtt/session/session.h"
 #include "mqtt/trace/event.h"
 #include "mqtt/trace/tracer.h"

@@ -9,10 +9,10 @@
 
 #include "config/problems/symptoms.h"
 #include "mqtt/auth/decision.h"
-#include "mqtt/codec/decoder.h"
-#include "mqtt/codec/packets.h"
 #include "mqtt/drops.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/codec/decoder.h"
+#include "mqtt/protocol/codec/packets.h"
+#include "mqtt/protocol/publication.h"
 #include "mqtt/session/delivery.h"
 #include "mqtt/session/limits.h"
 #include "mqtt/session/most_affected.h"

@@ -6,7 +6,7 @@
 #include "config/base/hex.h"
 #include "config/base/text.h"
 #include "config/base/utf8.h"
-#include "mqtt/codec/utf8.h"
+#include "mqtt/protocol/codec/utf8.h"
 #include "mqtt/sink/readings.h"
 
 namespace skald::sink {

@@ -2,7 +2,7 @@
 
 #include <sqlite3.h>
 
-#include "mqtt/codec/utf8.h"
+#include "mqtt/protocol/codec/utf8.h"
 #include "mqtt/sink/json.h"
 #include "mqtt/sink/times.h"
 

@@ -4,9 +4,9 @@
 #include "config/definition.h"
 #include "config/keys.h"
 #include "config/load.h"
+#include "mqtt/protocol/topic/topic.h"
 #include "mqtt/sink/json.h"
 #include "mqtt/sink/shaper.h"
-#include "mqtt/topic/topic.h"
 
 namespace skald::sink {
 namespace {

@@ -7,8 +7,8 @@
 #include "config/base/json_writer.h"
 #include "mqtt/auth/base64.h"
 #include "mqtt/auth/json.h"
-#include "mqtt/codec/types.h"
-#include "mqtt/codec/utf8.h"
+#include "mqtt/protocol/codec/types.h"
+#include "mqtt/protocol/codec/utf8.h"
 #include "mqtt/queue/dead_letter.h"
 
 namespace skald::sink {

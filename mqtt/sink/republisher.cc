@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "mqtt/auth/authority.h"
-#include "mqtt/codec/limits.h"
-#include "mqtt/codec/reasons.h"
+#include "mqtt/protocol/codec/limits.h"
+#include "mqtt/protocol/codec/reasons.h"
 #include "mqtt/queue/dead_letter.h"
 
 namespace skald::sink {
@@ -15,7 +15,7 @@ using codec::ReasonCode;
 
 namespace {
 
-/// True if a packet may have these properties, and the row's id (mqtt/codec/limits.h).
+/// True if a packet may have these properties, and the row's id (mqtt/protocol/codec/limits.h).
 bool fits_with_id(const Properties& properties, std::string_view id) {
   constexpr std::size_t kAroundBytes = 5;
   std::size_t count = 1, bytes = kAroundBytes + Republisher::kIdProperty.size() + id.size();

@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "mqtt/client/client.h"
+#include "mqtt/protocol/client/client.h"
 #include "mqtt/sink/message.h"
 #include "mqtt/sink/outcome.h"
 

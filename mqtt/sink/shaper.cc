@@ -6,13 +6,13 @@
 #include "config/base/text.h"
 #include "config/keys.h"
 #include "config/sinks.h"
-#include "mqtt/codec/utf8.h"
+#include "mqtt/protocol/codec/utf8.h"
+#include "mqtt/protocol/topic/delayed.h"
+#include "mqtt/protocol/topic/reserved.h"
+#include "mqtt/protocol/topic/topic.h"
 #include "mqtt/sink/json.h"
 #include "mqtt/sink/metric_rows.h"
 #include "mqtt/sink/times.h"
-#include "mqtt/topic/delayed.h"
-#include "mqtt/topic/reserved.h"
-#include "mqtt/topic/topic.h"
 
 namespace skald::sink {
 namespace {

@@ -4,8 +4,8 @@
 #include "config/keys.h"
 #include "config/sinks.h"
 #include "mqtt/auth/authority.h"
-#include "mqtt/codec/reasons.h"
-#include "mqtt/codec/utf8.h"
+#include "mqtt/protocol/codec/reasons.h"
+#include "mqtt/protocol/codec/utf8.h"
 #include "mqtt/queue/names.h"
 
 namespace skald::sink {

@@ -22,7 +22,7 @@
 #include <vector>
 
 #include "config/base/notice.h"
-#include "mqtt/client/client.h"
+#include "mqtt/protocol/client/client.h"
 #include "mqtt/sink/batcher.h"
 #include "mqtt/sink/shaper.h"
 #include "mqtt/sink/stored_births.h"

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "mqtt/topic/topic.h"
+#include "mqtt/protocol/topic/topic.h"
 
 namespace skald::sink {
 

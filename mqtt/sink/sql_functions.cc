@@ -8,13 +8,13 @@
 
 #include "config/base/text.h"
 #include "mqtt/auth/base64.h"
+#include "mqtt/protocol/topic/topic.h"
 #include "mqtt/sink/cbor_json.h"
 #include "mqtt/sink/json.h"
 #include "mqtt/sink/messages_table.h"
 #include "mqtt/sink/protobuf_json.h"
 #include "mqtt/sink/sparkplug_json.h"
 #include "mqtt/sink/times.h"
-#include "mqtt/topic/topic.h"
 
 namespace skald::sink {
 namespace {

@@ -13,7 +13,7 @@
 #include <optional>
 
 #include "config/options.h"
-#include "mqtt/client/client.h"
+#include "mqtt/protocol/client/client.h"
 #include "mqtt/sink/births.h"
 
 namespace skald::sink {

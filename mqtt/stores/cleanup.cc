@@ -8,11 +8,11 @@
 #include "config/filters.h"
 #include "config/keys.h"
 #include "mqtt/inbox/codec.h"
+#include "mqtt/protocol/topic/topic.h"
 #include "mqtt/stores/erasure_match.h"
 #include "mqtt/stores/inbox_peers.h"
 #include "mqtt/stores/retain_service.h"
 #include "mqtt/stream/journal.h"
-#include "mqtt/topic/topic.h"
 
 namespace skald::stores {
 

@@ -12,10 +12,10 @@
 #include "config/base/json_writer.h"
 #include "config/filters.h"
 #include "mqtt/inbox/deletion.h"
+#include "mqtt/protocol/topic/delayed.h"
+#include "mqtt/protocol/topic/reserved.h"
 #include "mqtt/queue/envelope.h"
 #include "mqtt/queue/names.h"
-#include "mqtt/topic/delayed.h"
-#include "mqtt/topic/reserved.h"
 
 namespace skald::stores {
 

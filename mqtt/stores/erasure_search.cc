@@ -8,7 +8,7 @@
 #include "mqtt/auth/filters.h"
 #include "mqtt/inbox/codec.h"
 #include "mqtt/journal/entry.h"
-#include "mqtt/publication_codec.h"
+#include "mqtt/protocol/publication_codec.h"
 #include "mqtt/stores/erasure_match.h"
 #include "mqtt/stores/inbox_replica.h"
 #include "mqtt/stream/journal.h"

@@ -9,9 +9,9 @@
 #include "mqtt/inbox/codec.h"
 #include "mqtt/inbox/keys.h"
 #include "mqtt/inbox/record.h"
+#include "mqtt/protocol/topic/topic.h"
 #include "mqtt/queue/guards.h"
 #include "mqtt/stream/read.h"
-#include "mqtt/topic/topic.h"
 
 namespace skald::stores {
 

@@ -6,7 +6,7 @@
 #include "config/base/units.h"
 #include "config/problems/kinds.h"
 #include "config/sinks.h"
-#include "mqtt/publication_codec.h"
+#include "mqtt/protocol/publication_codec.h"
 #include "mqtt/queue/cost.h"
 #include "mqtt/queue/envelope.h"
 #include "mqtt/stores/inbox_peers.h"

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "mqtt/publication_codec.h"
+#include "mqtt/protocol/publication_codec.h"
 #include "mqtt/stream/guards.h"
 
 namespace skald::stream {

@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 #include "mqtt/stream/types.h"
 
 namespace skald::stream {

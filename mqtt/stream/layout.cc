@@ -5,7 +5,7 @@
 
 #include "config/base/random.h"
 #include "config/filters.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 
 namespace skald::stream {
 namespace {

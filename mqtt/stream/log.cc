@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "mqtt/publication_codec.h"
+#include "mqtt/protocol/publication_codec.h"
 #include "mqtt/queue/blank.h"
 
 namespace skald::stream {

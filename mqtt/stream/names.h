@@ -12,8 +12,8 @@
 #include <string_view>
 
 #include "config/limits.h"
+#include "mqtt/protocol/topic/streams.h"
 #include "mqtt/queue/names.h"
-#include "mqtt/topic/streams.h"
 
 namespace skald::stream {
 

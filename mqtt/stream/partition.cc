@@ -3,7 +3,7 @@
 #include <array>
 #include <variant>
 
-#include "mqtt/publication_codec.h"
+#include "mqtt/protocol/publication_codec.h"
 
 namespace skald::stream {
 

@@ -6,7 +6,7 @@
 #include <numeric>
 #include <vector>
 
-#include "mqtt/publication_codec.h"
+#include "mqtt/protocol/publication_codec.h"
 
 namespace skald::stream {
 namespace {

@@ -9,9 +9,9 @@
 #include <cstdint>
 #include <string_view>
 
-#include "mqtt/codec/packets.h"
-#include "mqtt/codec/types.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/codec/packets.h"
+#include "mqtt/protocol/codec/types.h"
+#include "mqtt/protocol/publication.h"
 
 namespace skald::trace {
 

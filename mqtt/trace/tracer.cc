@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "mqtt/topic/topic.h"
+#include "mqtt/protocol/topic/topic.h"
 
 namespace skald::trace {
 

@@ -12,8 +12,8 @@
 #include <string_view>
 
 #include "config/base/coding.h"
-#include "mqtt/codec/types.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/codec/types.h"
+#include "mqtt/protocol/publication.h"
 
 namespace skald::wire {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "config/base/random.h"
-#include "mqtt/codec/decoder.h"
+#include "mqtt/protocol/codec/decoder.h"
 #include "tools/bench/flow.h"
 #include "tools/bench/frames.h"
 #include "tools/bench/histogram.h"

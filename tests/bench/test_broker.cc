@@ -11,7 +11,7 @@
 #include <cerrno>
 
 #include "config/base/assert.h"
-#include "mqtt/codec/encoder.h"
+#include "mqtt/protocol/codec/encoder.h"
 
 namespace skald::bench {
 namespace {

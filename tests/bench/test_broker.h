@@ -1,7 +1,7 @@
 // A trivial broker with injectable faults, for testing the checks of `skald bench`. It has one
 // thread, uses poll(), and keeps a session only as long as its connection.
 //
-// It uses mqtt/codec, while the load generator has its own encoder and decoder, so the two check
+// It uses mqtt/protocol/codec, while the load generator has its own encoder and decoder, so the two check
 // each other. It supports only exact filters and filters that end in '#', each with an optional
 // "$share/<group>/" prefix.
 #pragma once
@@ -17,8 +17,8 @@
 #include <thread>
 #include <vector>
 
-#include "mqtt/codec/decoder.h"
-#include "mqtt/codec/packets.h"
+#include "mqtt/protocol/codec/decoder.h"
+#include "mqtt/protocol/codec/packets.h"
 
 namespace skald::bench {
 

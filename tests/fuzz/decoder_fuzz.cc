@@ -1,7 +1,7 @@
 // Fuzzes the decoder with a stream of packets. The first input byte selects the MQTT version, the
 // sender (client or server), and the chunk size in which the stream arrives.
 //
-// Each frame must pass judge() of tests/mqtt/codec/oracle.h. The frame boundaries must be the same
+// Each frame must pass judge() of tests/mqtt/protocol/codec/oracle.h. The frame boundaries must be the same
 // whether the stream arrives whole, in fixed chunks, or in exactly the amounts that next_frame()
 // asks for.
 #include <algorithm>
@@ -11,9 +11,9 @@
 #include <string_view>
 #include <vector>
 
-#include "mqtt/codec/decoder.h"
+#include "mqtt/protocol/codec/decoder.h"
 #include "tests/fuzz/fault.h"
-#include "tests/mqtt/codec/oracle.h"
+#include "tests/mqtt/protocol/codec/oracle.h"
 
 namespace skald::codec {
 namespace {

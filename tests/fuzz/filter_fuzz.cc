@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
-#include "mqtt/topic/filter_trie.h"
-#include "mqtt/topic/topic.h"
+#include "mqtt/protocol/topic/filter_trie.h"
+#include "mqtt/protocol/topic/topic.h"
 #include "tests/fuzz/fault.h"
 
 namespace skald::topic {

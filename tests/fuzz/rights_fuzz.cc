@@ -18,7 +18,7 @@
 #include "mqtt/auth/mosquitto_files.h"
 #include "mqtt/auth/rights.h"
 #include "mqtt/auth/stored_hash.h"
-#include "mqtt/topic/topic.h"
+#include "mqtt/protocol/topic/topic.h"
 #include "tests/fuzz/fault.h"
 
 namespace skald::auth {

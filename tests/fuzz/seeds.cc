@@ -12,7 +12,7 @@
 #include "mqtt/inbox/peer_messages.h"
 #include "mqtt/queue/dead_letter.h"
 #include "mqtt/stream/records.h"
-#include "tests/mqtt/codec/golden.h"
+#include "tests/mqtt/protocol/codec/golden.h"
 #include "tests/mqtt/queue/examples.h"
 
 namespace skald::fuzz {

@@ -3,9 +3,9 @@
 #include <cstdint>
 #include <string_view>
 
-#include "mqtt/codec/utf8.h"
+#include "mqtt/protocol/codec/utf8.h"
 #include "tests/fuzz/fault.h"
-#include "tests/mqtt/codec/utf8_reference.h"
+#include "tests/mqtt/protocol/codec/utf8_reference.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace skald::codec;

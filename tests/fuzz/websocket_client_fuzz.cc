@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "actors/net/websocket_client.h"
-#include "mqtt/websocket/handshake.h"
+#include "mqtt/protocol/websocket/handshake.h"
 #include "tests/fuzz/fault.h"
 
 namespace skald::actors::net {

@@ -23,7 +23,7 @@
 #include "mqtt/inbox/keys.h"
 #include "mqtt/inbox/peer_messages.h"
 #include "mqtt/inbox/record.h"
-#include "mqtt/publication_codec.h"
+#include "mqtt/protocol/publication_codec.h"
 #include "mqtt/queue/codec.h"
 #include "mqtt/queue/dead_letter.h"
 #include "mqtt/queue/envelope.h"

@@ -16,7 +16,7 @@
 #include "mqtt/inbox/peer_messages.h"
 #include "mqtt/inbox/record.h"
 #include "mqtt/problems/watch.h"
-#include "mqtt/publication_codec.h"
+#include "mqtt/protocol/publication_codec.h"
 #include "mqtt/queue/due_order.h"
 #include "mqtt/records/notes.h"
 #include "mqtt/retain/codec.h"

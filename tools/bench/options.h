@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "mqtt/codec/types.h"
+#include "mqtt/protocol/codec/types.h"
 
 namespace skald::bench {
 

@@ -4,7 +4,7 @@
 #include <cstdio>
 
 #include "config/base/json_writer.h"
-#include "mqtt/codec/reasons.h"
+#include "mqtt/protocol/codec/reasons.h"
 
 namespace skald::bench {
 namespace {

@@ -20,7 +20,7 @@
 #include "mqtt/admin/operations/topics.h"
 #include "mqtt/admin/operations/users.h"
 #include "mqtt/auth/load_directory.h"
-#include "mqtt/codec/reasons.h"
+#include "mqtt/protocol/codec/reasons.h"
 #include "tools/skald/ctl.h"
 #include "tools/skald/local_client.h"
 #include "tools/skald/private_node.h"

@@ -11,7 +11,7 @@
 
 #include "config/base/result.h"
 #include "mqtt/admin/operations/clients.h"
-#include "mqtt/client/client.h"
+#include "mqtt/protocol/client/client.h"
 
 namespace skald::tools {
 

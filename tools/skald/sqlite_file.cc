@@ -9,7 +9,7 @@
 #include <optional>
 #include <utility>
 
-#include "mqtt/codec/encoder.h"
+#include "mqtt/protocol/codec/encoder.h"
 
 namespace skald::tools {
 

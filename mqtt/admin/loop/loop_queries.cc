@@ -33,10 +33,10 @@
 #include "mqtt/broker/streams/histories.h"
 #include "mqtt/broker/streams/journal_calls.h"
 #include "mqtt/broker/subscriptions/subscriptions.h"
-#include "mqtt/codec/reasons.h"
+#include "mqtt/protocol/codec/reasons.h"
+#include "mqtt/protocol/topic/delayed.h"
 #include "mqtt/sink/chart.h"
 #include "mqtt/stores/erasure_match.h"
-#include "mqtt/topic/delayed.h"
 
 namespace skald::admin {
 

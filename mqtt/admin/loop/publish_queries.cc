@@ -5,7 +5,7 @@
 #include "mqtt/admin/known_tenants.h"
 #include "mqtt/admin/operations/topics.h"
 #include "mqtt/broker/publishing/operator_publishes.h"
-#include "mqtt/codec/reasons.h"
+#include "mqtt/protocol/codec/reasons.h"
 
 namespace skald::admin {
 namespace {

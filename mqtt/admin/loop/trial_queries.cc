@@ -10,7 +10,7 @@
 #include "mqtt/broker/loop/changed_filter.h"
 #include "mqtt/broker/loop/loop_rights.h"
 #include "mqtt/broker/monitoring/traffic.h"
-#include "mqtt/topic/delayed.h"
+#include "mqtt/protocol/topic/delayed.h"
 
 namespace skald::admin {
 namespace {

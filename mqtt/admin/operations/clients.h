@@ -17,7 +17,7 @@
 #include "mqtt/admin/operations/views.h"
 #include "mqtt/auth/confinement.h"
 #include "mqtt/auth/directory.h"
-#include "mqtt/codec/utf8.h"
+#include "mqtt/protocol/codec/utf8.h"
 
 namespace skald::admin {
 

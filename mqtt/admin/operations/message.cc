@@ -4,9 +4,9 @@
 
 #include "mqtt/admin/operations/topics.h"
 #include "mqtt/auth/base64.h"
-#include "mqtt/codec/limits.h"
-#include "mqtt/codec/utf8.h"
-#include "mqtt/codec/writer.h"
+#include "mqtt/protocol/codec/limits.h"
+#include "mqtt/protocol/codec/utf8.h"
+#include "mqtt/protocol/codec/writer.h"
 
 namespace skald::admin {
 

@@ -3,7 +3,7 @@
 
 #include "config/base/wall_time.h"
 #include "mqtt/admin/operations/rows.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 
 namespace skald::admin {
 

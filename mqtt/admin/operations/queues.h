@@ -15,7 +15,7 @@
 #include "mqtt/admin/operations/units.h"
 #include "mqtt/admin/operations/views.h"
 #include "mqtt/auth/directory.h"
-#include "mqtt/topic/topic.h"
+#include "mqtt/protocol/topic/topic.h"
 
 namespace skald::admin {
 

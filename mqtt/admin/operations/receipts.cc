@@ -6,8 +6,8 @@
 #include "mqtt/admin/operations/units.h"
 #include "mqtt/admin/operations/views.h"
 #include "mqtt/auth/base64.h"
-#include "mqtt/codec/utf8.h"
 #include "mqtt/inbox/receipt.h"
+#include "mqtt/protocol/codec/utf8.h"
 
 namespace skald::admin {
 

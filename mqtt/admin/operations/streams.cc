@@ -12,9 +12,9 @@
 #include "mqtt/admin/operations/views.h"
 #include "mqtt/auth/base64.h"
 #include "mqtt/auth/directory.h"
+#include "mqtt/protocol/topic/streams.h"
 #include "mqtt/sink/properties.h"
 #include "mqtt/stream/start.h"
-#include "mqtt/topic/streams.h"
 
 namespace skald::admin {
 

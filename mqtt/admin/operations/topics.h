@@ -14,7 +14,7 @@
 #include "mqtt/admin/operations/trace_marks.h"
 #include "mqtt/admin/operations/traffic.h"
 #include "mqtt/admin/operations/views.h"
-#include "mqtt/topic/topic.h"
+#include "mqtt/protocol/topic/topic.h"
 
 namespace skald::admin {
 

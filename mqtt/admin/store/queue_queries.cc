@@ -13,12 +13,12 @@
 #include "mqtt/admin/store/each_led.h"
 #include "mqtt/admin/store/stream_queries.h"
 #include "mqtt/dispatch/chooser.h"
-#include "mqtt/publication_codec.h"
+#include "mqtt/protocol/publication_codec.h"
+#include "mqtt/protocol/topic/delayed.h"
 #include "mqtt/queue/dead_letter.h"
 #include "mqtt/queue/envelope.h"
 #include "mqtt/queue/names.h"
 #include "mqtt/stores/inbox_replica.h"
-#include "mqtt/topic/delayed.h"
 
 namespace skald::admin {
 

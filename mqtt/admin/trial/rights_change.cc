@@ -9,7 +9,7 @@
 #include "mqtt/admin/operations/trial.h"
 #include "mqtt/auth/bans.h"
 #include "mqtt/auth/filters.h"
-#include "mqtt/topic/streams.h"
+#include "mqtt/protocol/topic/streams.h"
 
 namespace skald::admin {
 namespace {

@@ -15,7 +15,7 @@
 #include <optional>
 
 #include "config/base/ids.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 
 namespace skald::broker {
 

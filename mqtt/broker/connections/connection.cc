@@ -9,7 +9,7 @@
 #include "mqtt/broker/loop/answer_time.h"
 #include "mqtt/broker/loop/guards.h"
 #include "mqtt/broker/loop/lease_barrier.h"
-#include "mqtt/codec/reasons.h"
+#include "mqtt/protocol/codec/reasons.h"
 #include "mqtt/tenant/budget_guards.h"
 
 namespace skald::broker {

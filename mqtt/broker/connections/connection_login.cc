@@ -10,8 +10,8 @@
 #include "mqtt/broker/connections/connections.h"
 #include "mqtt/broker/connections/drain.h"
 #include "mqtt/broker/loop/answer_time.h"
-#include "mqtt/codec/reasons.h"
-#include "mqtt/topic/topic.h"
+#include "mqtt/protocol/codec/reasons.h"
+#include "mqtt/protocol/topic/topic.h"
 
 namespace skald::broker {
 

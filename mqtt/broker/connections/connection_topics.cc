@@ -9,7 +9,7 @@
 #include "mqtt/auth/placeholders.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/connections/connections.h"
-#include "mqtt/topic/streams.h"
+#include "mqtt/protocol/topic/streams.h"
 
 namespace skald::broker {
 

@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 
 namespace skald::broker {
 

@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "mqtt/broker/connections/admission.h"
-#include "mqtt/codec/decoder.h"
+#include "mqtt/protocol/codec/decoder.h"
 
 namespace skald::broker {
 

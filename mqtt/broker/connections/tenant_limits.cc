@@ -7,10 +7,10 @@
 #include "config/limits.h"
 #include "config/problems/kinds.h"
 #include "mqtt/broker/connections/connection.h"
+#include "mqtt/protocol/topic/topic.h"
 #include "mqtt/queue/types.h"
 #include "mqtt/session/configured_limits.h"
 #include "mqtt/tenant/budget_guards.h"
-#include "mqtt/topic/topic.h"
 
 namespace skald::broker {
 

@@ -5,8 +5,8 @@
 #include "config/keys.h"
 #include "config/problems/kinds.h"
 #include "config/sinks.h"
+#include "mqtt/protocol/topic/delayed.h"
 #include "mqtt/queue/names.h"
-#include "mqtt/topic/delayed.h"
 
 namespace skald::broker {
 

@@ -25,7 +25,7 @@
 #include "mqtt/inbox/peer_messages.h"
 #include "mqtt/inbox/session.h"
 #include "mqtt/inbox/types.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 #include "mqtt/retain/entry.h"
 
 namespace skald::broker {

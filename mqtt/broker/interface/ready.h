@@ -15,7 +15,7 @@
 #include "mqtt/dispatch/back_pressure.h"
 #include "mqtt/dispatch/dispatch.h"
 #include "mqtt/inbox/types.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 #include "mqtt/records/command.h"
 #include "mqtt/wire/delivery_channel.h"
 

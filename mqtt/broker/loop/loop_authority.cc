@@ -7,7 +7,7 @@
 #include "mqtt/auth/lookup_verdict.h"
 #include "mqtt/auth/service.h"
 #include "mqtt/broker/loop/answer_time.h"
-#include "mqtt/codec/reasons.h"
+#include "mqtt/protocol/codec/reasons.h"
 
 namespace skald::broker {
 

@@ -12,9 +12,9 @@
 #include "mqtt/auth/filters.h"
 #include "mqtt/auth/service.h"
 #include "mqtt/broker/loop/changed_filter.h"
+#include "mqtt/protocol/topic/sorted_filters.h"
+#include "mqtt/protocol/topic/streams.h"
 #include "mqtt/queue/names.h"
-#include "mqtt/topic/sorted_filters.h"
-#include "mqtt/topic/streams.h"
 #include "mqtt/trace/event.h"
 
 namespace skald::broker {

@@ -12,7 +12,7 @@
 
 #include "mqtt/broker/interface/node.h"
 #include "mqtt/broker/monitoring/stats.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 #include "mqtt/session/session.h"
 
 namespace skald::broker {

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "mqtt/broker/monitoring/events.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 
 namespace skald::broker {
 

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "mqtt/auth/identity.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 #include "mqtt/tenant/fair_pool.h"
 
 namespace skald::broker {

@@ -4,7 +4,7 @@
 
 #include "config/base/utf8.h"
 #include "mqtt/broker/monitoring/sampler.h"
-#include "mqtt/topic/topic.h"
+#include "mqtt/protocol/topic/topic.h"
 
 namespace skald::broker {
 

@@ -18,7 +18,7 @@
 #include <string_view>
 
 #include "config/base/random.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 
 namespace skald::broker {
 

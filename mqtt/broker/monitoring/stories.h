@@ -19,7 +19,7 @@
 
 #include "mqtt/auth/creations.h"
 #include "mqtt/broker/monitoring/client_counts.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 #include "mqtt/session/session.h"
 #include "mqtt/tenant/fair_pool.h"
 

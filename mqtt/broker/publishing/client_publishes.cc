@@ -5,8 +5,8 @@
 
 #include "mqtt/broker/publishing/publisher_properties.h"
 #include "mqtt/broker/publishing/sparkplug.h"
-#include "mqtt/codec/reasons.h"
 #include "mqtt/dispatch/stored_receivers.h"
+#include "mqtt/protocol/codec/reasons.h"
 
 namespace skald::broker {
 

@@ -4,11 +4,11 @@
 #include "config/problems/kinds.h"
 #include "mqtt/auth/bans.h"
 #include "mqtt/auth/stored_user.h"
+#include "mqtt/protocol/topic/delayed.h"
 #include "mqtt/queue/envelope.h"
 #include "mqtt/queue/guards.h"
 #include "mqtt/queue/names.h"
 #include "mqtt/queue/retries.h"
-#include "mqtt/topic/delayed.h"
 
 namespace skald::broker {
 namespace {

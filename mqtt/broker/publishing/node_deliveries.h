@@ -31,7 +31,7 @@
 #include "mqtt/broker/loop/loop_state.h"
 #include "mqtt/broker/publishing/open_publishes.h"
 #include "mqtt/broker/publishing/receiver_kind.h"
-#include "mqtt/codec/types.h"
+#include "mqtt/protocol/codec/types.h"
 #include "mqtt/wire/delivery_channel.h"
 
 namespace skald::broker {

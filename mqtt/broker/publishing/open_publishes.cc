@@ -4,7 +4,7 @@
 
 #include "config/problems/kinds.h"
 #include "mqtt/broker/connections/connection.h"
-#include "mqtt/codec/reasons.h"
+#include "mqtt/protocol/codec/reasons.h"
 #include "mqtt/tenant/budget_guards.h"
 
 namespace skald::broker {

@@ -5,8 +5,8 @@
 
 #include "config/problems/kinds.h"
 #include "mqtt/broker/publishing/publisher_properties.h"
-#include "mqtt/codec/reasons.h"
-#include "mqtt/topic/delayed.h"
+#include "mqtt/protocol/codec/reasons.h"
+#include "mqtt/protocol/topic/delayed.h"
 
 namespace skald::broker {
 

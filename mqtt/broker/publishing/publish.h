@@ -13,8 +13,8 @@
 #include <variant>
 
 #include "mqtt/broker/room/demand.h"
-#include "mqtt/codec/types.h"
 #include "mqtt/dispatch/match_cache.h"
+#include "mqtt/protocol/codec/types.h"
 #include "mqtt/queue/envelope.h"
 
 namespace skald::broker {

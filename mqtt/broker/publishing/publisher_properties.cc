@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "mqtt/codec/property_reader.h"
-#include "mqtt/codec/writer.h"
+#include "mqtt/protocol/codec/property_reader.h"
+#include "mqtt/protocol/codec/writer.h"
 
 namespace skald::broker {
 

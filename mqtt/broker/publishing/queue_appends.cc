@@ -7,12 +7,12 @@
 #include "mqtt/auth/stored_user.h"
 #include "mqtt/broker/loop/overdue.h"
 #include "mqtt/dispatch/stored_receivers.h"
+#include "mqtt/protocol/topic/delayed.h"
+#include "mqtt/protocol/topic/topic.h"
 #include "mqtt/queue/block.h"
 #include "mqtt/queue/due_order.h"
 #include "mqtt/queue/guards.h"
 #include "mqtt/tenant/budget_guards.h"
-#include "mqtt/topic/delayed.h"
-#include "mqtt/topic/topic.h"
 
 namespace skald::broker {
 

@@ -2,11 +2,11 @@
 
 #include "mqtt/inbox/keys.h"
 #include "mqtt/inbox/session.h"
-#include "mqtt/publication_codec.h"
+#include "mqtt/protocol/publication_codec.h"
+#include "mqtt/protocol/topic/delayed.h"
 #include "mqtt/queue/block.h"
 #include "mqtt/queue/dead_letter.h"
 #include "mqtt/queue/names.h"
-#include "mqtt/topic/delayed.h"
 
 namespace skald::broker {
 

@@ -5,9 +5,9 @@
 #include <algorithm>
 #include <string>
 
-#include "mqtt/publication.h"
-#include "mqtt/topic/reserved.h"
-#include "mqtt/topic/topic.h"
+#include "mqtt/protocol/publication.h"
+#include "mqtt/protocol/topic/reserved.h"
+#include "mqtt/protocol/topic/topic.h"
 
 namespace skald::broker {
 

@@ -16,7 +16,7 @@
 
 #include "config/options.h"
 #include "mqtt/broker/loop/loop_state.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 #include "mqtt/retain/types.h"
 
 namespace skald::broker {

@@ -7,7 +7,7 @@
 #include <cstdint>
 
 #include "kv/timing.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 
 namespace skald::broker {
 

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "mqtt/codec/types.h"
+#include "mqtt/protocol/codec/types.h"
 
 namespace skald::broker {
 

@@ -9,7 +9,7 @@
 #include "mqtt/dist/keys.h"
 #include "mqtt/inbox/keys.h"
 #include "mqtt/inbox/record.h"
-#include "mqtt/topic/topic.h"
+#include "mqtt/protocol/topic/topic.h"
 
 namespace skald::broker {
 

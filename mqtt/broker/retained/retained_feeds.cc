@@ -5,11 +5,11 @@
 #include "config/filters.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/loop/guards.h"
+#include "mqtt/protocol/topic/sorted_filters.h"
+#include "mqtt/protocol/topic/topic.h"
 #include "mqtt/queue/envelope.h"
 #include "mqtt/session/stall_watch.h"
 #include "mqtt/tenant/budget_guards.h"
-#include "mqtt/topic/sorted_filters.h"
-#include "mqtt/topic/topic.h"
 
 namespace skald::broker {
 

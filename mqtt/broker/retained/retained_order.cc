@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "mqtt/broker/loop/guards.h"
-#include "mqtt/topic/sorted_filters.h"
+#include "mqtt/protocol/topic/sorted_filters.h"
 
 namespace skald::broker {
 

@@ -31,7 +31,7 @@
 #include <utility>
 #include <vector>
 
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 #include "mqtt/retain/feed.h"
 
 namespace skald::broker {

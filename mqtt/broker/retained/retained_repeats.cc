@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "mqtt/broker/loop/guards.h"
-#include "mqtt/topic/persistent_map.h"
-#include "mqtt/topic/sorted_filters.h"
-#include "mqtt/topic/topic.h"
+#include "mqtt/protocol/topic/persistent_map.h"
+#include "mqtt/protocol/topic/sorted_filters.h"
+#include "mqtt/protocol/topic/topic.h"
 
 namespace skald::broker {
 

@@ -7,7 +7,7 @@
 #include "mqtt/broker/room/origin.h"
 #include "mqtt/broker/room/refusal.h"
 #include "mqtt/broker/room/reservation.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 #include "mqtt/queue/names.h"
 
 namespace skald::broker {

@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "config/tenant_settings.h"
-#include "mqtt/codec/types.h"
+#include "mqtt/protocol/codec/types.h"
 
 namespace skald::broker {
 

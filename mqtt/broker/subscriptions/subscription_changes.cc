@@ -9,8 +9,8 @@
 #include "mqtt/broker/loop/guards.h"
 #include "mqtt/broker/subscriptions/subscriptions.h"
 #include "mqtt/broker/subscriptions/sys_topic.h"
+#include "mqtt/protocol/topic/topic.h"
 #include "mqtt/tenant/budget_guards.h"
-#include "mqtt/topic/topic.h"
 
 namespace skald::broker {
 

@@ -11,9 +11,9 @@
 #include "mqtt/broker/loop/changed_filter.h"
 #include "mqtt/broker/loop/guards.h"
 #include "mqtt/broker/subscriptions/sys_topic.h"
-#include "mqtt/codec/reasons.h"
+#include "mqtt/protocol/codec/reasons.h"
+#include "mqtt/protocol/topic/mount.h"
 #include "mqtt/queue/names.h"
-#include "mqtt/topic/mount.h"
 
 namespace skald::broker {
 

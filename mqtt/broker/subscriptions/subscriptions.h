@@ -27,7 +27,7 @@
 #include "mqtt/broker/retained/retained_feeds.h"
 #include "mqtt/broker/streams/stream_readers.h"
 #include "mqtt/broker/subscriptions/sys_feed.h"
-#include "mqtt/topic/topic.h"
+#include "mqtt/protocol/topic/topic.h"
 
 namespace skald::broker {
 

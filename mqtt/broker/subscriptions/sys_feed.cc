@@ -2,7 +2,7 @@
 
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/subscriptions/sys_topic.h"
-#include "mqtt/topic/topic.h"
+#include "mqtt/protocol/topic/topic.h"
 
 namespace skald::broker {
 

@@ -14,7 +14,7 @@
 #include "mqtt/broker/interface/messages.h"
 #include "mqtt/broker/loop/loop_state.h"
 #include "mqtt/inbox/types.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 
 namespace skald::broker {
 

@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "config/filters.h"
-#include "mqtt/topic/topic.h"
+#include "mqtt/protocol/topic/topic.h"
 
 namespace skald::broker {
 

@@ -6,7 +6,7 @@
 #include "mqtt/auth/filters.h"
 #include "mqtt/auth/mosquitto_files.h"
 #include "mqtt/auth/role.h"
-#include "mqtt/topic/topic.h"
+#include "mqtt/protocol/topic/topic.h"
 
 namespace skald::auth::rights_test {
 namespace {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "mqtt/topic/topic.h"
+#include "mqtt/protocol/topic/topic.h"
 
 namespace skald::auth::service_rights_test {
 namespace {

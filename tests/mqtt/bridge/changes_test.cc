@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "mqtt/bridge/former_topics.h"
-#include "mqtt/codec/encoder.h"
+#include "mqtt/protocol/codec/encoder.h"
 #include "tests/mqtt/bridge/world.h"
 
 namespace skald::bridge::changes_test {

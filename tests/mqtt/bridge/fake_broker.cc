@@ -4,8 +4,8 @@
 #include <boost/test/unit_test.hpp>
 
 #include "mqtt/bridge/local_session.h"
-#include "mqtt/codec/encoder.h"
-#include "mqtt/topic/topic.h"
+#include "mqtt/protocol/codec/encoder.h"
+#include "mqtt/protocol/topic/topic.h"
 
 namespace skald::bridge {
 

@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "mqtt/codec/decoder.h"
-#include "mqtt/codec/packets.h"
+#include "mqtt/protocol/codec/decoder.h"
+#include "mqtt/protocol/codec/packets.h"
 
 namespace skald::bridge {
 

@@ -1,7 +1,7 @@
 // Tests when acknowledgements are sent.
 #include <boost/test/unit_test.hpp>
 
-#include "mqtt/codec/reasons.h"
+#include "mqtt/protocol/codec/reasons.h"
 #include "tests/mqtt/broker/plain_client.h"
 
 namespace skald::broker::acks_test {

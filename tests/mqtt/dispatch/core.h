@@ -14,7 +14,7 @@
 
 #include "mqtt/dispatch/dispatch.h"
 #include "mqtt/dist/state_machine.h"
-#include "mqtt/topic/topic.h"
+#include "mqtt/protocol/topic/topic.h"
 #include "tests/mqtt/session/peer.h"
 
 namespace skald::dispatch::testing {

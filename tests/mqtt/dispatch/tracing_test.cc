@@ -2,7 +2,7 @@
 // message.
 #include <boost/test/unit_test.hpp>
 
-#include "mqtt/codec/reasons.h"
+#include "mqtt/protocol/codec/reasons.h"
 #include "mqtt/trace/tracer.h"
 #include "tests/mqtt/dispatch/core.h"
 

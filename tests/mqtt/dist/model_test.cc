@@ -9,7 +9,7 @@
 
 #include "config/base/random.h"
 #include "mqtt/dist/keys.h"
-#include "mqtt/topic/topic.h"
+#include "mqtt/protocol/topic/topic.h"
 #include "tests/mqtt/dist/matches_text.h"
 
 namespace skald::dist::model_test {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "mqtt/dist/keys.h"
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 #include "tests/mqtt/dist/matches_text.h"
 
 namespace skald::dist::state_machine_test {

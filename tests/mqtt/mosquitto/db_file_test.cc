@@ -4,7 +4,7 @@
 
 #include <boost/test/unit_test.hpp>
 
-#include "mqtt/codec/encoder.h"
+#include "mqtt/protocol/codec/encoder.h"
 
 namespace skald::mosquitto::db_file_test {
 namespace {

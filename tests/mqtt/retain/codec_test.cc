@@ -8,7 +8,7 @@
 
 #include "config/base/coding.h"
 #include "config/base/random.h"
-#include "mqtt/publication_codec.h"
+#include "mqtt/protocol/publication_codec.h"
 #include "tests/kv/range/batch_reply.h"
 #include "tests/mqtt/retain/publications.h"
 

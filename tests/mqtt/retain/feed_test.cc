@@ -12,8 +12,8 @@
 
 #include "config/base/random.h"
 #include "mqtt/dispatch/retain_hold.h"
-#include "mqtt/topic/filter_trie.h"
-#include "mqtt/topic/topic.h"
+#include "mqtt/protocol/topic/filter_trie.h"
+#include "mqtt/protocol/topic/topic.h"
 #include "tests/mqtt/retain/publications.h"
 
 namespace skald::retain::feed_test {

@@ -3,7 +3,7 @@
 
 #include <string_view>
 
-#include "mqtt/publication.h"
+#include "mqtt/protocol/publication.h"
 
 namespace skald::retain {
 

@@ -11,9 +11,9 @@
 
 #include "config/base/random.h"
 #include "mqtt/inbox/types.h"
+#include "mqtt/protocol/topic/topic.h"
 #include "mqtt/retain/codec.h"
 #include "mqtt/retain/record.h"
-#include "mqtt/topic/topic.h"
 #include "tests/mqtt/retain/publications.h"
 
 namespace skald::retain::state_machine_test {

@@ -1,7 +1,7 @@
 // Tests the PUBLISH packets that a session sends: encoding, identifiers, topic aliases and sizes.
 #include <boost/test/unit_test.hpp>
 
-#include "mqtt/codec/encoder.h"
+#include "mqtt/protocol/codec/encoder.h"
 #include "mqtt/session/session.h"
 #include "tests/mqtt/session/names.h"
 

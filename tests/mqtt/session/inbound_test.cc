@@ -2,8 +2,8 @@
 // back-pressure.
 #include <boost/test/unit_test.hpp>
 
-#include "mqtt/codec/encoder.h"
-#include "mqtt/codec/reasons.h"
+#include "mqtt/protocol/codec/encoder.h"
+#include "mqtt/protocol/codec/reasons.h"
 #include "mqtt/session/session.h"
 #include "tests/mqtt/session/names.h"
 

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "config/base/random.h"
-#include "mqtt/codec/encoder.h"
+#include "mqtt/protocol/codec/encoder.h"
 #include "tests/mqtt/session/peer.h"
 
 namespace skald::session::output_test {

@@ -2,10 +2,10 @@
 
 #include <utility>
 
-#include "mqtt/codec/decoder.h"
-#include "mqtt/codec/encoder.h"
-#include "mqtt/codec/reasons.h"
-#include "tests/mqtt/codec/print.h"
+#include "mqtt/protocol/codec/decoder.h"
+#include "mqtt/protocol/codec/encoder.h"
+#include "mqtt/protocol/codec/reasons.h"
+#include "tests/mqtt/protocol/codec/print.h"
 
 namespace skald::session::testing {
 

@@ -13,7 +13,7 @@
 #include <variant>
 #include <vector>
 
-#include "mqtt/codec/packets.h"
+#include "mqtt/protocol/codec/packets.h"
 #include "mqtt/session/session.h"
 
 namespace skald::session::testing {

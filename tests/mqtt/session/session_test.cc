@@ -3,8 +3,8 @@
 
 #include <boost/test/unit_test.hpp>
 
-#include "mqtt/codec/encoder.h"
-#include "mqtt/codec/reasons.h"
+#include "mqtt/protocol/codec/encoder.h"
+#include "mqtt/protocol/codec/reasons.h"
 #include "tests/mqtt/session/names.h"
 
 namespace skald::session::session_test {

@@ -2,7 +2,7 @@
 // queue, and resending after a reconnect.
 #include <boost/test/unit_test.hpp>
 
-#include "mqtt/codec/encoder.h"
+#include "mqtt/protocol/codec/encoder.h"
 #include "mqtt/session/session.h"
 #include "mqtt/session/stored_flow.h"
 #include "tests/mqtt/session/lasting.h"

@@ -3,7 +3,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "config/base/random.h"
-#include "mqtt/codec/encoder.h"
+#include "mqtt/protocol/codec/encoder.h"
 #include "mqtt/session/accepted_publishes.h"
 #include "mqtt/session/session.h"
 #include "mqtt/session/stored_flow.h"

@@ -4,7 +4,7 @@
 #include <deque>
 
 #include "config/base/random.h"
-#include "mqtt/codec/encoder.h"
+#include "mqtt/protocol/codec/encoder.h"
 #include "mqtt/session/session.h"
 #include "tests/mqtt/session/names.h"
 

@@ -6,7 +6,7 @@
 #include <set>
 
 #include "config/sinks.h"
-#include "mqtt/publication_codec.h"
+#include "mqtt/protocol/publication_codec.h"
 #include "mqtt/queue/dead_letter.h"
 #include "mqtt/queue/envelope.h"
 #include "mqtt/sink/batcher.h"

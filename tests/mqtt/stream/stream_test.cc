@@ -2,7 +2,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "config/base/random.h"
-#include "mqtt/publication_codec.h"
+#include "mqtt/protocol/publication_codec.h"
 #include "mqtt/stream/scan.h"
 #include "mqtt/stream/start.h"
 #include "tests/mqtt/stream/replica.h"

@@ -3,8 +3,8 @@
 #include "config/base/coding.h"
 #include "config/base/hex.h"
 #include "config/keys.h"
-#include "mqtt/codec/reasons.h"
-#include "mqtt/codec/writer.h"
+#include "mqtt/protocol/codec/reasons.h"
+#include "mqtt/protocol/codec/writer.h"
 
 namespace skald::script {
 

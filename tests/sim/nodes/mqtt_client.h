@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "mqtt/codec/packets.h"
+#include "mqtt/protocol/codec/packets.h"
 #include "tests/mqtt/session/peer.h"
 #include "tests/sim/engine/scheduler.h"
 #include "tests/sim/nodes/mqtt_node.h"
