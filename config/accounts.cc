@@ -38,7 +38,7 @@ constexpr std::string_view kProfile = "profile";
 std::string shortened(std::string_view text) { return std::string(text.substr(0, kMaxShownBytes)); }
 
 /// True if `text` has no control characters, so that it can be printed as one TOML line and loaded
-/// again. mqtt/auth validates the content.
+/// again. mqtt/access/auth validates the content.
 bool is_printable(const std::string& text) {
   return std::all_of(text.begin(), text.end(),
                      [](char c) { return static_cast<unsigned char>(c) >= 0x20 && c != 0x7f; });

@@ -2,7 +2,7 @@
 //
 // There can be any number of users and tenants, so they are not in the key table (config/keys.cc),
 // and neither the environment nor flags can set them. The code here checks that each key is known
-// and has a value of the right type. mqtt/auth checks topic filters and password hashes, and
+// and has a value of the right type. mqtt/access/auth checks topic filters and password hashes, and
 // reports invalid ones with their place in the file.
 #pragma once
 

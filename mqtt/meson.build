@@ -3,7 +3,7 @@ absl_btree = dependency('absl_btree')
 
 subdir('protocol/codec')
 subdir('protocol/topic')
-subdir('tenant')
+subdir('access/tenant')
 
 publication_lib = static_library('skald_publication',
   files('protocol/publication.cc', 'protocol/publication_codec.cc', 'tombstones.cc'),
@@ -15,8 +15,8 @@ subdir('stream')
 subdir('dist')
 subdir('inbox')
 subdir('retain')
-subdir('records')
-subdir('auth')
+subdir('access/records')
+subdir('access/auth')
 subdir('protocol/websocket')
 subdir('protocol/client')
 subdir('bridge')

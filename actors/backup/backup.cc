@@ -11,10 +11,10 @@
 #include "actors/process/entropy.h"
 #include "config/base/hex.h"
 #include "kv/range/backup_file.h"
+#include "mqtt/access/records/command.h"
 #include "mqtt/admin/operations/edge.h"
 #include "mqtt/admin/operations/overview.h"
 #include "mqtt/admin/operations/ranges.h"
-#include "mqtt/records/command.h"
 
 namespace skald::actors {
 

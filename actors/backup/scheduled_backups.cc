@@ -11,8 +11,8 @@
 #include "actors/process/new_file.h"
 #include "actors/process/shell_command.h"
 #include "config/keys.h"
+#include "mqtt/access/records/notes.h"
 #include "mqtt/admin/operations/overview.h"
-#include "mqtt/records/notes.h"
 #include "mqtt/restore/restore.h"
 
 namespace skald::actors {

@@ -16,8 +16,8 @@
 #include "actors/process/log.h"
 #include "actors/sql/sql_connection.h"
 #include "config/base/assert.h"
-#include "mqtt/auth/creations.h"
-#include "mqtt/auth/service.h"
+#include "mqtt/access/auth/creations.h"
+#include "mqtt/access/auth/service.h"
 #include "mqtt/broker/loop/login_options.h"
 
 namespace skald::actors {

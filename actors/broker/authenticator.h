@@ -1,4 +1,4 @@
-// Verifies passwords as scheduled by mqtt/auth/login_scheduler.h. Also dispatches token checks,
+// Verifies passwords as scheduled by mqtt/access/auth/login_scheduler.h. Also dispatches token checks,
 // requests to HTTP services, and lookups in the database.
 //
 // The authenticator runs on CAF's worker threads and does no slow work itself. Each hasher has its
@@ -18,8 +18,8 @@
 #include "actors/loop/actor_stats.h"
 #include "actors/state/auth_counters.h"
 #include "actors/state/node_state.h"
-#include "mqtt/auth/database_watch.h"
-#include "mqtt/auth/login_scheduler.h"
+#include "mqtt/access/auth/database_watch.h"
+#include "mqtt/access/auth/login_scheduler.h"
 
 namespace skald::actors {
 

@@ -1,5 +1,5 @@
 // The actor that checks JSON Web Tokens. It also fetches the issuer's keys whenever the key cache
-// (mqtt/auth/jwks_cache.h) needs them.
+// (mqtt/access/auth/jwks_cache.h) needs them.
 //
 // It has its own thread, because checking a token takes up to half a millisecond and must not wait
 // behind password checks. The authenticator starts it.
@@ -12,8 +12,8 @@
 #include "actors/http/client.h"
 #include "actors/messages/logins.h"
 #include "actors/state/node_state.h"
-#include "mqtt/auth/jwks_cache.h"
-#include "mqtt/tenant/fair_queue.h"
+#include "mqtt/access/auth/jwks_cache.h"
+#include "mqtt/access/tenant/fair_queue.h"
 
 namespace skald::actors {
 

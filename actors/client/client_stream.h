@@ -19,7 +19,7 @@
 #include "actors/net/transport.h"
 #include "actors/net/websocket_client.h"
 #include "config/bridges.h"
-#include "mqtt/auth/identity.h"
+#include "mqtt/access/auth/identity.h"
 #include "mqtt/protocol/client/stream.h"
 
 namespace skald::actors {

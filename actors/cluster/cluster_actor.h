@@ -19,8 +19,8 @@
 #include "actors/process/entropy.h"
 #include "actors/state/node_state.h"
 #include "balancers/cluster/cluster.h"
+#include "mqtt/access/tenant/usage_exchange.h"
 #include "mqtt/admin/operations/question.h"
-#include "mqtt/tenant/usage_exchange.h"
 
 namespace skald::actors {
 

@@ -18,8 +18,8 @@
 #include <vector>
 
 #include "actors/process/published.h"
-#include "mqtt/auth/answer_memory.h"
-#include "mqtt/tenant/fair_queue.h"
+#include "mqtt/access/auth/answer_memory.h"
+#include "mqtt/access/tenant/fair_queue.h"
 
 struct curl_slist;
 

@@ -19,7 +19,7 @@
 #include <vector>
 
 #include "config/base/assert.h"
-#include "mqtt/auth/confinement.h"
+#include "mqtt/access/auth/confinement.h"
 
 namespace skald::actors::http {
 

@@ -6,8 +6,8 @@
 #include <functional>
 #include <string>
 
+#include "mqtt/access/records/command.h"
 #include "mqtt/admin/messages.h"
-#include "mqtt/records/command.h"
 
 namespace skald::actors {
 

@@ -4,7 +4,7 @@
 #include <caf/actor_addr.hpp>
 #include <string>
 
-#include "mqtt/auth/login_scheduler.h"
+#include "mqtt/access/auth/login_scheduler.h"
 #include "mqtt/broker/interface/messages.h"
 
 namespace skald::actors {

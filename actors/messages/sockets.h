@@ -4,7 +4,7 @@
 #include <memory>
 #include <vector>
 
-#include "mqtt/auth/identity.h"
+#include "mqtt/access/auth/identity.h"
 #include "mqtt/broker/loop/peer.h"
 #include "mqtt/dist/types.h"
 

@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "actors/process/clock.h"
+#include "mqtt/access/auth/confinement.h"
 #include "mqtt/admin/operations/json.h"
-#include "mqtt/auth/confinement.h"
 
 namespace skald::actors {
 

@@ -28,6 +28,7 @@
 #include "actors/process/background.h"
 #include "actors/process/event_log.h"
 #include "actors/state/node_view.h"
+#include "mqtt/access/auth/token_uses.h"
 #include "mqtt/admin/node_readings.h"
 #include "mqtt/admin/operations/overview.h"
 #include "mqtt/admin/operations/topics.h"
@@ -36,7 +37,6 @@
 #include "mqtt/api/api_handler.h"
 #include "mqtt/api/cross_origin.h"
 #include "mqtt/api/turns.h"
-#include "mqtt/auth/token_uses.h"
 #include "mqtt/journal/buffer.h"
 
 namespace skald::actors {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "config/options.h"
-#include "mqtt/auth/directory.h"
+#include "mqtt/access/auth/directory.h"
 
 namespace skald::actors {
 

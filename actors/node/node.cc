@@ -53,12 +53,12 @@
 #include "kv/store/data_directory.h"
 #include "kv/store/files.h"
 #include "kv/timing.h"
+#include "mqtt/access/auth/load_directory.h"
+#include "mqtt/access/tenant/free_disk.h"
 #include "mqtt/admin/health.h"
-#include "mqtt/auth/load_directory.h"
 #include "mqtt/journal/buffer.h"
 #include "mqtt/node/lifecycle.h"
 #include "mqtt/problems/watch.h"
-#include "mqtt/tenant/free_disk.h"
 
 namespace skald::actors {
 

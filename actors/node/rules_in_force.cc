@@ -7,8 +7,8 @@
 #include "actors/process/log.h"
 #include "config/sinks.h"
 #include "kv/timing.h"
+#include "mqtt/access/records/state.h"
 #include "mqtt/queue/names.h"
-#include "mqtt/records/state.h"
 
 namespace skald::actors {
 

@@ -12,8 +12,8 @@
 #include "actors/state/sink_status.h"
 #include "config/base/result.h"
 #include "config/options.h"
-#include "mqtt/auth/identity.h"
-#include "mqtt/tenant/storage_budgets.h"
+#include "mqtt/access/auth/identity.h"
+#include "mqtt/access/tenant/storage_budgets.h"
 
 namespace skald::actors {
 

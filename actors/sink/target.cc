@@ -10,7 +10,7 @@
 #include "config/secret.h"
 #include "config/sinks.h"
 #include "config/url.h"
-#include "mqtt/auth/base64.h"
+#include "mqtt/access/auth/base64.h"
 
 namespace skald::actors {
 namespace {

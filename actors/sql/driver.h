@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "mqtt/auth/lookup.h"
+#include "mqtt/access/auth/lookup.h"
 
 namespace skald::actors::sql {
 

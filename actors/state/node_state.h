@@ -47,15 +47,15 @@
 #include "config/options.h"
 #include "kv/host/disk_room.h"
 #include "kv/range/descriptor.h"
+#include "mqtt/access/auth/directory.h"
+#include "mqtt/access/tenant/changes.h"
+#include "mqtt/access/tenant/outlook.h"
 #include "mqtt/admin/operations/backups.h"
 #include "mqtt/admin/operations/overview.h"
-#include "mqtt/auth/directory.h"
 #include "mqtt/node/state.h"
 #include "mqtt/retain/state_machine.h"
 #include "mqtt/session/stuck_messages.h"
 #include "mqtt/setup/rules_in_force.h"
-#include "mqtt/tenant/changes.h"
-#include "mqtt/tenant/outlook.h"
 
 namespace skald::broker {
 class Stories;

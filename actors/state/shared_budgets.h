@@ -1,10 +1,10 @@
-// The node's budgets of stored state (mqtt/tenant/storage_budgets.h) behind a lock, for all its
+// The node's budgets of stored state (mqtt/access/tenant/storage_budgets.h) behind a lock, for all its
 // threads.
 #pragma once
 
 #include <mutex>
 
-#include "mqtt/tenant/storage_budgets.h"
+#include "mqtt/access/tenant/storage_budgets.h"
 
 namespace skald::actors {
 

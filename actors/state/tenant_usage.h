@@ -1,7 +1,7 @@
 // Tracks each tenant's usage against its tenant-wide limits. Shared by all loops and stores of this
 // node.
 //
-// Wraps the counters of mqtt/tenant/usage.h in a lock. It is called when a connection or
+// Wraps the counters of mqtt/access/tenant/usage.h in a lock. It is called when a connection or
 // subscription begins or ends. A publish takes the lock only if its tenant has a limit on
 // publishing.
 #pragma once
@@ -16,9 +16,9 @@
 #include <vector>
 
 #include "config/options.h"
-#include "mqtt/tenant/totals.h"
-#include "mqtt/tenant/usage.h"
-#include "mqtt/tenant/user_rates.h"
+#include "mqtt/access/tenant/totals.h"
+#include "mqtt/access/tenant/usage.h"
+#include "mqtt/access/tenant/user_rates.h"
 
 namespace skald::actors {
 

@@ -5,12 +5,12 @@
 #include "actors/store/log_writer.h"
 #include "config/base/store_kind.h"
 #include "kv/range/command.h"
+#include "mqtt/access/records/command.h"
 #include "mqtt/inbox/codec.h"
 #include "mqtt/inbox/keys.h"
 #include "mqtt/inbox/record.h"
 #include "mqtt/queue/codec.h"
 #include "mqtt/queue/records.h"
-#include "mqtt/records/command.h"
 #include "mqtt/stream/journal.h"
 #include "mqtt/stream/records.h"
 

@@ -4,8 +4,8 @@
 
 #include <cstdint>
 
+#include "mqtt/access/records/command.h"
 #include "mqtt/admin/operations/question.h"
-#include "mqtt/records/command.h"
 
 namespace skald::admin {
 

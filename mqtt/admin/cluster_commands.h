@@ -7,10 +7,10 @@
 #include <optional>
 #include <string>
 
+#include "mqtt/access/records/command.h"
 #include "mqtt/admin/messages.h"
 #include "mqtt/admin/operations/maintenance.h"
 #include "mqtt/admin/operations/ranges.h"
-#include "mqtt/records/command.h"
 
 namespace skald::admin {
 

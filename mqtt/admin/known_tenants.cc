@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "config/keys.h"
-#include "mqtt/auth/account_editor.h"
-#include "mqtt/auth/stored_user.h"
+#include "mqtt/access/auth/account_editor.h"
+#include "mqtt/access/auth/stored_user.h"
 
 namespace skald::admin {
 

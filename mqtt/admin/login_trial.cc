@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <utility>
 
-#include "mqtt/auth/admission.h"
-#include "mqtt/auth/bans.h"
-#include "mqtt/auth/explain.h"
-#include "mqtt/auth/login_dialect.h"
-#include "mqtt/auth/lookup_verdict.h"
-#include "mqtt/auth/placeholders.h"
+#include "mqtt/access/auth/admission.h"
+#include "mqtt/access/auth/bans.h"
+#include "mqtt/access/auth/explain.h"
+#include "mqtt/access/auth/login_dialect.h"
+#include "mqtt/access/auth/lookup_verdict.h"
+#include "mqtt/access/auth/placeholders.h"
 
 namespace skald::admin {
 namespace {

@@ -6,9 +6,9 @@
 
 #include <absl/functional/function_ref.h>
 
+#include "mqtt/access/auth/directory.h"
+#include "mqtt/access/auth/lookup.h"
 #include "mqtt/admin/operations/permissions.h"
-#include "mqtt/auth/directory.h"
-#include "mqtt/auth/lookup.h"
 
 namespace skald::admin {
 

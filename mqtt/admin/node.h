@@ -14,15 +14,15 @@
 #include "config/base/ids.h"
 #include "config/base/wall_time.h"
 #include "config/options.h"
+#include "mqtt/access/records/table.h"
+#include "mqtt/access/tenant/outlook.h"
+#include "mqtt/access/tenant/storage_budgets.h"
+#include "mqtt/access/tenant/usage.h"
 #include "mqtt/admin/tenant_readings.h"
 #include "mqtt/dispatch/receivers.h"
 #include "mqtt/node/state.h"
-#include "mqtt/records/table.h"
 #include "mqtt/retain/snapshot.h"
 #include "mqtt/setup/rules_in_force.h"
-#include "mqtt/tenant/outlook.h"
-#include "mqtt/tenant/storage_budgets.h"
-#include "mqtt/tenant/usage.h"
 
 namespace skald::admin {
 

@@ -1,8 +1,8 @@
 #include "mqtt/admin/node_readings.h"
 
-#include "mqtt/auth/account_editor.h"
-#include "mqtt/auth/explain.h"
-#include "mqtt/records/state.h"
+#include "mqtt/access/auth/account_editor.h"
+#include "mqtt/access/auth/explain.h"
+#include "mqtt/access/records/state.h"
 
 namespace skald::admin {
 

@@ -3,6 +3,9 @@
 #include <utility>
 
 #include "config/base/duration.h"
+#include "mqtt/access/records/cost.h"
+#include "mqtt/access/records/notes.h"
+#include "mqtt/access/records/state.h"
 #include "mqtt/admin/cluster_commands.h"
 #include "mqtt/admin/health.h"
 #include "mqtt/admin/known_tenants.h"
@@ -12,9 +15,6 @@
 #include "mqtt/admin/shared_users.h"
 #include "mqtt/admin/tenant_limits.h"
 #include "mqtt/problems/mutes.h"
-#include "mqtt/records/cost.h"
-#include "mqtt/records/notes.h"
-#include "mqtt/records/state.h"
 
 namespace skald::admin {
 

@@ -6,10 +6,10 @@
 #include "config/base/release.h"
 #include "config/queues.h"
 #include "config/sinks.h"
+#include "mqtt/access/auth/authorizer.h"
 #include "mqtt/admin/operations/catalog.h"
 #include "mqtt/admin/room_answers.h"
 #include "mqtt/admin/tenant_limits.h"
-#include "mqtt/auth/authorizer.h"
 #include "mqtt/bridge/bridge_list.h"
 #include "mqtt/stores/erasure_match.h"
 

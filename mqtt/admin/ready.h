@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "config/base/store_kind.h"
+#include "mqtt/access/records/command.h"
 #include "mqtt/admin/messages.h"
 #include "mqtt/journal/entry.h"
-#include "mqtt/records/command.h"
 
 namespace skald::admin {
 

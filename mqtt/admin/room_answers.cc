@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "mqtt/access/tenant/outlook.h"
 #include "mqtt/admin/tenant_limits.h"
 #include "mqtt/queue/cost.h"
-#include "mqtt/tenant/outlook.h"
 
 namespace skald::admin {
 

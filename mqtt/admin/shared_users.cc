@@ -2,9 +2,9 @@
 
 #include <set>
 
+#include "mqtt/access/auth/stored_user.h"
 #include "mqtt/admin/operations/plan.h"
 #include "mqtt/admin/operations/users.h"
-#include "mqtt/auth/stored_user.h"
 
 namespace skald::admin {
 namespace {

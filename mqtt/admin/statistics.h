@@ -13,10 +13,10 @@
 #include <vector>
 
 #include "config/base/store_kind.h"
+#include "mqtt/access/auth/creations.h"
 #include "mqtt/admin/node.h"
 #include "mqtt/admin/operations/overview.h"
 #include "mqtt/admin/stats.h"
-#include "mqtt/auth/creations.h"
 #include "mqtt/journal/entry.h"
 #include "mqtt/problems/readings.h"
 

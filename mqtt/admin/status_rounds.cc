@@ -5,13 +5,13 @@
 #include <utility>
 
 #include "config/base/release.h"
+#include "mqtt/access/auth/explain.h"
+#include "mqtt/access/records/notes.h"
 #include "mqtt/admin/operations/overview.h"
 #include "mqtt/admin/operations/problems.h"
 #include "mqtt/admin/operations/recovery.h"
 #include "mqtt/admin/operations/views.h"
 #include "mqtt/admin/room_answers.h"
-#include "mqtt/auth/explain.h"
-#include "mqtt/records/notes.h"
 
 namespace skald::admin {
 

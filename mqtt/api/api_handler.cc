@@ -9,6 +9,9 @@
 
 #include "config/base/text.h"
 #include "config/sinks.h"
+#include "mqtt/access/auth/confinement.h"
+#include "mqtt/access/auth/listed_names.h"
+#include "mqtt/access/records/state.h"
 #include "mqtt/admin/operations/admin_codec.h"
 #include "mqtt/admin/operations/json.h"
 #include "mqtt/admin/operations/ranges.h"
@@ -19,12 +22,9 @@
 #include "mqtt/api/arguments.h"
 #include "mqtt/api/openapi.h"
 #include "mqtt/api/token_hash.h"
-#include "mqtt/auth/confinement.h"
-#include "mqtt/auth/listed_names.h"
 #include "mqtt/protocol/topic/delayed.h"
 #include "mqtt/protocol/topic/topic.h"
 #include "mqtt/queue/names.h"
-#include "mqtt/records/state.h"
 
 namespace skald::api {
 

@@ -12,12 +12,12 @@
 #include <vector>
 
 #include "config/api_token.h"
+#include "mqtt/access/auth/creations.h"
+#include "mqtt/access/auth/operator_logins.h"
+#include "mqtt/access/records/table.h"
 #include "mqtt/admin/operations/descriptor.h"
 #include "mqtt/api/arguments.h"
 #include "mqtt/api/exchange.h"
-#include "mqtt/auth/creations.h"
-#include "mqtt/auth/operator_logins.h"
-#include "mqtt/records/table.h"
 
 namespace skald::api {
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "mqtt/auth/confinement.h"
+#include "mqtt/access/auth/confinement.h"
 
 namespace skald::api {
 

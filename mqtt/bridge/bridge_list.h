@@ -4,7 +4,7 @@
 // session of a removed bridge stops growing, and keeps its messages in case the bridge returns.
 #pragma once
 
-#include "mqtt/auth/authority.h"
+#include "mqtt/access/auth/authority.h"
 #include "mqtt/sink/sink_list.h"
 
 namespace skald::bridge {

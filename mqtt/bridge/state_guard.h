@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "config/options.h"
-#include "mqtt/auth/identity.h"
+#include "mqtt/access/auth/identity.h"
 #include "mqtt/protocol/topic/topic.h"
 
 namespace skald::bridge {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <functional>
 
-#include "mqtt/auth/filters.h"
+#include "mqtt/access/auth/filters.h"
 #include "mqtt/bridge/local_session.h"
 #include "mqtt/protocol/topic/topic.h"
 

@@ -5,7 +5,7 @@
 #include <set>
 
 #include "config/bridges.h"
-#include "mqtt/auth/filters.h"
+#include "mqtt/access/auth/filters.h"
 #include "mqtt/bridge/former_topics.h"
 #include "mqtt/protocol/codec/packets.h"
 #include "mqtt/protocol/topic/streams.h"

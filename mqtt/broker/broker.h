@@ -17,7 +17,7 @@
 #include <string_view>
 #include <vector>
 
-#include "mqtt/auth/explain.h"
+#include "mqtt/access/auth/explain.h"
 #include "mqtt/broker/connections/drain.h"
 #include "mqtt/broker/interface/messages.h"
 #include "mqtt/broker/interface/node.h"

@@ -18,9 +18,9 @@
 
 #include "config/base/ids.h"
 #include "config/base/packed_string.h"
+#include "mqtt/access/tenant/cost.h"
 #include "mqtt/dist/route_snapshot.h"
 #include "mqtt/dist/types.h"
-#include "mqtt/tenant/cost.h"
 
 namespace skald::dist {
 

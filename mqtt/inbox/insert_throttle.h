@@ -26,8 +26,8 @@
 #include <utility>
 #include <vector>
 
+#include "mqtt/access/tenant/budget.h"
 #include "mqtt/inbox/types.h"
-#include "mqtt/tenant/budget.h"
 
 namespace skald::inbox {
 

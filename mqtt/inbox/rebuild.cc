@@ -6,10 +6,10 @@
 
 #include "config/base/assert.h"
 #include "config/base/coding.h"
+#include "mqtt/access/tenant/cost.h"
 #include "mqtt/inbox/codec.h"
 #include "mqtt/inbox/state_machine.h"
 #include "mqtt/protocol/topic/topic.h"
-#include "mqtt/tenant/cost.h"
 
 namespace skald::inbox {
 

@@ -15,9 +15,9 @@
 #include <string_view>
 #include <vector>
 
+#include "mqtt/access/tenant/tallies.h"
 #include "mqtt/inbox/subscription_set.h"
 #include "mqtt/inbox/types.h"
-#include "mqtt/tenant/tallies.h"
 
 namespace skald::inbox {
 

@@ -7,12 +7,12 @@
 #include <utility>
 
 #include "config/base/assert.h"
+#include "mqtt/access/tenant/budget_guards.h"
+#include "mqtt/access/tenant/cost.h"
 #include "mqtt/inbox/guards.h"
 #include "mqtt/inbox/state_machine.h"
 #include "mqtt/protocol/topic/topic.h"
 #include "mqtt/queue/guards.h"
-#include "mqtt/tenant/budget_guards.h"
-#include "mqtt/tenant/cost.h"
 
 namespace skald::inbox {
 namespace {

@@ -2,9 +2,9 @@
 // await a PUBREL.
 #include <utility>
 
+#include "mqtt/access/tenant/cost.h"
 #include "mqtt/inbox/state_machine.h"
 #include "mqtt/protocol/topic/streams.h"
-#include "mqtt/tenant/cost.h"
 
 namespace skald::inbox {
 

@@ -16,8 +16,8 @@
 #include <optional>
 #include <string>
 
+#include "mqtt/access/tenant/fair_pool.h"
 #include "mqtt/journal/entry.h"
-#include "mqtt/tenant/fair_pool.h"
 
 namespace skald::journal {
 

@@ -7,9 +7,9 @@
 
 #include "config/base/text.h"
 #include "config/keys.h"
-#include "mqtt/auth/identity.h"
-#include "mqtt/auth/json.h"
-#include "mqtt/auth/role.h"
+#include "mqtt/access/auth/identity.h"
+#include "mqtt/access/auth/json.h"
+#include "mqtt/access/auth/role.h"
 
 namespace skald::mosquitto {
 

@@ -15,7 +15,7 @@
 namespace skald::mosquitto {
 
 struct DynamicSecurity {
-  std::map<std::string, std::string> roles;  ///< role name -> rules (mqtt/auth/role.h)
+  std::map<std::string, std::string> roles;  ///< role name -> rules (mqtt/access/auth/role.h)
   std::string users;                         ///< lines for auth::parse_user_line()
   std::vector<std::string> warnings;
 };

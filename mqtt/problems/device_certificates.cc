@@ -6,7 +6,7 @@
 
 #include "config/base/fields.h"
 #include "config/problems/kinds.h"
-#include "mqtt/auth/stored_user.h"
+#include "mqtt/access/auth/stored_user.h"
 #include "mqtt/problems/ends.h"
 
 namespace skald::problem {

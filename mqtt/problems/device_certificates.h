@@ -16,9 +16,9 @@
 #include <vector>
 
 #include "config/problems/symptoms.h"
-#include "mqtt/auth/shown_certificate.h"
-#include "mqtt/records/table.h"
-#include "mqtt/tenant/fair_pool.h"
+#include "mqtt/access/auth/shown_certificate.h"
+#include "mqtt/access/records/table.h"
+#include "mqtt/access/tenant/fair_pool.h"
 
 namespace skald::problem {
 

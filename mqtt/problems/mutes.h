@@ -8,7 +8,7 @@
 
 #include "config/base/result.h"
 #include "config/problems/symptoms.h"
-#include "mqtt/records/command.h"
+#include "mqtt/access/records/command.h"
 
 namespace skald::problem {
 

@@ -5,7 +5,7 @@
 #include "config/base/json_writer.h"
 #include "config/base/units.h"
 #include "config/filters.h"
-#include "mqtt/auth/identity.h"
+#include "mqtt/access/auth/identity.h"
 
 namespace skald::problem {
 

@@ -10,12 +10,12 @@
 #include <vector>
 
 #include "config/base/standing.h"
+#include "mqtt/access/records/table.h"
+#include "mqtt/access/tenant/outlook.h"
 #include "mqtt/node/expiry.h"
 #include "mqtt/node/state.h"
 #include "mqtt/problems/fleets.h"
 #include "mqtt/problems/tracker.h"
-#include "mqtt/records/table.h"
-#include "mqtt/tenant/outlook.h"
 
 namespace skald::problem {
 

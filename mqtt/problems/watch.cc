@@ -8,7 +8,7 @@
 #include "config/base/fields.h"
 #include "config/base/wall_time.h"
 #include "config/definition.h"
-#include "mqtt/auth/stored_user.h"
+#include "mqtt/access/auth/stored_user.h"
 #include "mqtt/problems/mutes.h"
 #include "mqtt/problems/node_symptoms.h"
 

@@ -21,7 +21,7 @@
 #include <vector>
 
 #include "config/base/result.h"
-#include "mqtt/auth/creations.h"
+#include "mqtt/access/auth/creations.h"
 #include "mqtt/problems/device_certificates.h"
 #include "mqtt/problems/readings.h"
 #include "mqtt/problems/refutations.h"

@@ -1,12 +1,12 @@
 // The disk and memory that a tenant is charged for each message in a queue, on top of the message's
-// own bytes. Other costs are in mqtt/tenant/cost.h.
+// own bytes. Other costs are in mqtt/access/tenant/cost.h.
 #pragma once
 
 #include <algorithm>
 #include <string_view>
 
+#include "mqtt/access/tenant/cost.h"
 #include "mqtt/queue/names.h"
-#include "mqtt/tenant/cost.h"
 
 namespace skald::queue {
 

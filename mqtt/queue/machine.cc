@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "mqtt/access/tenant/cost.h"
 #include "mqtt/queue/names.h"
-#include "mqtt/tenant/cost.h"
 
 namespace skald::queue {
 namespace {

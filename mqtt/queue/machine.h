@@ -13,9 +13,9 @@
 #include <utility>
 #include <vector>
 
+#include "mqtt/access/tenant/tallies.h"
 #include "mqtt/drops.h"
 #include "mqtt/queue/queue.h"
-#include "mqtt/tenant/tallies.h"
 
 namespace skald::queue {
 

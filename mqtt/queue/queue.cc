@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "mqtt/access/tenant/budget_guards.h"
 #include "mqtt/queue/codec.h"
 #include "mqtt/queue/guards.h"
 #include "mqtt/queue/intake.h"
 #include "mqtt/queue/retries.h"
-#include "mqtt/tenant/budget_guards.h"
 
 namespace skald::queue {
 namespace {

@@ -43,7 +43,7 @@ inline constexpr std::uint64_t kPassingBytes = 1 << 20;
 /// A session must also hold fewer messages than this.
 inline constexpr std::uint64_t kPassingMessages = 1000;
 
-/// A session or queue may grow while it holds less than both (mqtt/tenant/share.h).
+/// A session or queue may grow while it holds less than both (mqtt/access/tenant/share.h).
 struct Share {
   std::uint64_t bytes = UINT64_MAX;
   std::uint64_t messages = UINT64_MAX;

@@ -14,10 +14,10 @@
 #include "kv/range/first_replica.h"
 #include "kv/store/data_directory.h"
 #include "kv/timing.h"
+#include "mqtt/access/records/notes.h"
+#include "mqtt/access/records/state.h"
 #include "mqtt/broker/restore/restored_sessions.h"
 #include "mqtt/node/start_clock.h"
-#include "mqtt/records/notes.h"
-#include "mqtt/records/state.h"
 #include "mqtt/retain/record.h"
 
 namespace skald::restore {

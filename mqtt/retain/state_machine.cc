@@ -4,11 +4,11 @@
 #include <set>
 
 #include "config/base/assert.h"
+#include "mqtt/access/tenant/budget_guards.h"
 #include "mqtt/inbox/types.h"
 #include "mqtt/process_guards.h"
 #include "mqtt/protocol/topic/topic.h"
 #include "mqtt/retain/record.h"
-#include "mqtt/tenant/budget_guards.h"
 
 namespace skald::retain {
 

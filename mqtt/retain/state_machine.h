@@ -22,10 +22,10 @@
 #include <vector>
 
 #include "kv/range/state_machine.h"
+#include "mqtt/access/tenant/cost.h"
 #include "mqtt/protocol/publication.h"
 #include "mqtt/retain/snapshot.h"
 #include "mqtt/retain/types.h"
-#include "mqtt/tenant/cost.h"
 #include "mqtt/tombstones.h"
 
 namespace skald::retain {

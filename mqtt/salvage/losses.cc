@@ -2,9 +2,9 @@
 
 #include "config/base/coding.h"
 #include "kv/range/command.h"
+#include "mqtt/access/records/command.h"
 #include "mqtt/inbox/codec.h"
 #include "mqtt/inbox/keys.h"
-#include "mqtt/records/command.h"
 #include "mqtt/retain/codec.h"
 #include "mqtt/retain/record.h"
 #include "mqtt/stream/names.h"

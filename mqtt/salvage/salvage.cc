@@ -2,11 +2,11 @@
 
 #include <map>
 
+#include "mqtt/access/records/command.h"
 #include "mqtt/dist/keys.h"
 #include "mqtt/inbox/keys.h"
 #include "mqtt/inbox/record.h"
 #include "mqtt/node/start_clock.h"
-#include "mqtt/records/command.h"
 #include "mqtt/salvage/holes.h"
 #include "mqtt/salvage/salvaged_store.h"
 #include "mqtt/stream/journal.h"

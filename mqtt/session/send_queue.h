@@ -17,10 +17,10 @@
 #include <memory>
 #include <vector>
 
+#include "mqtt/access/tenant/budget.h"
 #include "mqtt/protocol/codec/types.h"
 #include "mqtt/protocol/publication.h"
 #include "mqtt/session/output.h"
-#include "mqtt/tenant/budget.h"
 
 namespace skald::session {
 

@@ -8,7 +8,8 @@
 #include <vector>
 
 #include "config/problems/symptoms.h"
-#include "mqtt/auth/decision.h"
+#include "mqtt/access/auth/decision.h"
+#include "mqtt/access/tenant/budget.h"
 #include "mqtt/drops.h"
 #include "mqtt/protocol/codec/decoder.h"
 #include "mqtt/protocol/codec/packets.h"
@@ -17,7 +18,6 @@
 #include "mqtt/session/limits.h"
 #include "mqtt/session/most_affected.h"
 #include "mqtt/session/output.h"
-#include "mqtt/tenant/budget.h"
 
 namespace skald::trace {
 class Tracer;

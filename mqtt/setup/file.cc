@@ -4,8 +4,8 @@
 
 #include "config/base/text.h"
 #include "config/keys.h"
-#include "mqtt/auth/account_editor.h"
-#include "mqtt/auth/role.h"
+#include "mqtt/access/auth/account_editor.h"
+#include "mqtt/access/auth/role.h"
 #include "mqtt/setup/secrets.h"
 #include "mqtt/sink/shaper.h"
 

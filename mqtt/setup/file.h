@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "mqtt/auth/directory.h"
+#include "mqtt/access/auth/directory.h"
 #include "mqtt/setup/stored.h"
 
 namespace skald::setup {

@@ -8,8 +8,8 @@
 #include "config/keys.h"
 #include "config/limits.h"
 #include "config/sinks.h"
-#include "mqtt/auth/account_editor.h"
-#include "mqtt/auth/role.h"
+#include "mqtt/access/auth/account_editor.h"
+#include "mqtt/access/auth/role.h"
 #include "mqtt/setup/secrets.h"
 
 namespace skald::setup {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "mqtt/records/state.h"
+#include "mqtt/access/records/state.h"
 
 namespace skald::setup {
 

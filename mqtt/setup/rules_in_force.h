@@ -7,8 +7,8 @@
 #include <cstdint>
 #include <memory>
 
+#include "mqtt/access/tenant/changes.h"
 #include "mqtt/setup/in_force.h"
-#include "mqtt/tenant/changes.h"
 
 namespace skald::setup {
 

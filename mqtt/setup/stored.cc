@@ -6,7 +6,7 @@
 
 #include "config/base/fields.h"
 #include "config/base/text.h"
-#include "mqtt/auth/stored_user.h"
+#include "mqtt/access/auth/stored_user.h"
 #include "mqtt/bridge/former_topics.h"
 #include "mqtt/setup/file.h"
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "config/definition.h"
-#include "mqtt/records/command.h"
+#include "mqtt/access/records/command.h"
 
 namespace skald::setup {
 

@@ -2,8 +2,8 @@
 
 #include "config/base/fields.h"
 #include "config/base/release.h"
+#include "mqtt/access/tenant/share.h"
 #include "mqtt/sink/metric_reader.h"
-#include "mqtt/tenant/share.h"
 
 namespace skald::sink {
 namespace {

@@ -41,7 +41,7 @@ class Births {
   /// Takes the next birth or data, and adds the `changes` that it makes to the stored state.
   /// Returns the names that explain data, which last until the next call; or null.
   const MetricNames* take(const SparkplugTopic& topic, const Row& message, Changes& changes);
-  /// Tells how much memory the tenant may still add (mqtt/tenant/share.h).
+  /// Tells how much memory the tenant may still add (mqtt/access/tenant/share.h).
   void set_room(std::uint64_t bytes) { room_ = bytes; }
   std::size_t bytes() const { return bytes_ + certificate_bytes_; }
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "config/base/json_writer.h"
-#include "mqtt/auth/base64.h"
+#include "mqtt/access/auth/base64.h"
 #include "mqtt/sink/times.h"
 
 namespace skald::sink {

@@ -5,7 +5,7 @@
 #include <charconv>
 
 #include "config/base/json_writer.h"
-#include "mqtt/auth/base64.h"
+#include "mqtt/access/auth/base64.h"
 #include "mqtt/sink/times.h"
 
 namespace skald::sink {

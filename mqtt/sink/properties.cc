@@ -5,8 +5,8 @@
 
 #include "config/base/coding.h"
 #include "config/base/json_writer.h"
-#include "mqtt/auth/base64.h"
-#include "mqtt/auth/json.h"
+#include "mqtt/access/auth/base64.h"
+#include "mqtt/access/auth/json.h"
 #include "mqtt/protocol/codec/types.h"
 #include "mqtt/protocol/codec/utf8.h"
 #include "mqtt/queue/dead_letter.h"

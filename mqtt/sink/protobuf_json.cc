@@ -8,7 +8,7 @@
 
 #include "config/base/json_writer.h"
 #include "config/keys.h"
-#include "mqtt/auth/base64.h"
+#include "mqtt/access/auth/base64.h"
 #include "mqtt/sink/times.h"
 
 namespace skald::sink {

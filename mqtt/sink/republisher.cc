@@ -4,7 +4,7 @@
 #include <set>
 #include <utility>
 
-#include "mqtt/auth/authority.h"
+#include "mqtt/access/auth/authority.h"
 #include "mqtt/protocol/codec/limits.h"
 #include "mqtt/protocol/codec/reasons.h"
 #include "mqtt/queue/dead_letter.h"

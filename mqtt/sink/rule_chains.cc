@@ -5,7 +5,7 @@
 #include "config/base/text.h"
 #include "config/queues.h"
 #include "config/sinks.h"
-#include "mqtt/auth/filters.h"
+#include "mqtt/access/auth/filters.h"
 
 namespace skald::sink {
 namespace {

@@ -3,7 +3,7 @@
 #include "config/base/utf8.h"
 #include "config/keys.h"
 #include "config/sinks.h"
-#include "mqtt/auth/authority.h"
+#include "mqtt/access/auth/authority.h"
 #include "mqtt/protocol/codec/reasons.h"
 #include "mqtt/protocol/codec/utf8.h"
 #include "mqtt/queue/names.h"

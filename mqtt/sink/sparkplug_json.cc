@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "config/base/json_writer.h"
-#include "mqtt/auth/base64.h"
+#include "mqtt/access/auth/base64.h"
 #include "mqtt/sink/value.h"
 
 namespace skald::sink {

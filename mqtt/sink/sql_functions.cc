@@ -7,7 +7,7 @@
 #include <cmath>
 
 #include "config/base/text.h"
-#include "mqtt/auth/base64.h"
+#include "mqtt/access/auth/base64.h"
 #include "mqtt/protocol/topic/topic.h"
 #include "mqtt/sink/cbor_json.h"
 #include "mqtt/sink/json.h"

@@ -5,13 +5,13 @@
 
 #include "kv/host/store_id.h"
 #include "kv/timing.h"
-#include "mqtt/auth/authority.h"
-#include "mqtt/auth/creations.h"
-#include "mqtt/auth/stored_user.h"
+#include "mqtt/access/auth/authority.h"
+#include "mqtt/access/auth/creations.h"
+#include "mqtt/access/auth/stored_user.h"
+#include "mqtt/access/records/notes.h"
+#include "mqtt/access/tenant/share.h"
 #include "mqtt/cleanup_guards.h"
-#include "mqtt/records/notes.h"
 #include "mqtt/stores/dist_machine.h"
-#include "mqtt/tenant/share.h"
 
 namespace skald::stores {
 

@@ -4,8 +4,8 @@
 #include <set>
 
 #include "kv/timing.h"
-#include "mqtt/auth/confinement.h"
-#include "mqtt/auth/filters.h"
+#include "mqtt/access/auth/confinement.h"
+#include "mqtt/access/auth/filters.h"
 #include "mqtt/inbox/codec.h"
 #include "mqtt/journal/entry.h"
 #include "mqtt/protocol/publication_codec.h"

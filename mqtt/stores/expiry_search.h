@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "kv/timing.h"
+#include "mqtt/access/tenant/changes.h"
 #include "mqtt/inbox/state_machine.h"
-#include "mqtt/tenant/changes.h"
 
 namespace skald::stores {
 

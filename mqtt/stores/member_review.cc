@@ -1,7 +1,7 @@
 #include "mqtt/stores/member_review.h"
 
-#include "mqtt/auth/authorizer.h"
-#include "mqtt/records/state.h"
+#include "mqtt/access/auth/authorizer.h"
+#include "mqtt/access/records/state.h"
 
 namespace skald::stores {
 namespace {

@@ -14,12 +14,12 @@
 #include "config/base/release.h"
 #include "config/tenant_settings.h"
 #include "kv/host/environment.h"
+#include "mqtt/access/records/table.h"
+#include "mqtt/access/tenant/changes.h"
+#include "mqtt/access/tenant/storage_budgets.h"
 #include "mqtt/dispatch/receivers.h"
 #include "mqtt/inbox/in_memory_sessions.h"
-#include "mqtt/records/table.h"
 #include "mqtt/retain/snapshot.h"
-#include "mqtt/tenant/changes.h"
-#include "mqtt/tenant/storage_budgets.h"
 
 namespace skald::auth {
 class Directory;

@@ -9,7 +9,7 @@
 #include <functional>
 
 #include "kv/host/store.h"
-#include "mqtt/records/command.h"
+#include "mqtt/access/records/command.h"
 
 namespace skald::stores {
 

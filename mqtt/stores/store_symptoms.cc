@@ -6,12 +6,12 @@
 #include "config/base/units.h"
 #include "config/problems/kinds.h"
 #include "config/sinks.h"
+#include "mqtt/access/tenant/outlook.h"
 #include "mqtt/protocol/publication_codec.h"
 #include "mqtt/queue/cost.h"
 #include "mqtt/queue/envelope.h"
 #include "mqtt/stores/inbox_peers.h"
 #include "mqtt/stream/quota.h"
-#include "mqtt/tenant/outlook.h"
 
 namespace skald::stores {
 namespace {

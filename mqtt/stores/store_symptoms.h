@@ -11,9 +11,9 @@
 
 #include "config/options.h"
 #include "config/problems/symptoms.h"
+#include "mqtt/access/tenant/totals.h"
 #include "mqtt/stores/inbox_replica.h"
 #include "mqtt/stores/service.h"
-#include "mqtt/tenant/totals.h"
 
 namespace skald::stores {
 

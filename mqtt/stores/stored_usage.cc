@@ -2,9 +2,9 @@
 
 #include <utility>
 
+#include "mqtt/access/tenant/budget_guards.h"
 #include "mqtt/inbox/keys.h"
 #include "mqtt/queue/cost.h"
-#include "mqtt/tenant/budget_guards.h"
 
 namespace skald::stores {
 

@@ -10,10 +10,10 @@
 #include <utility>
 #include <vector>
 
+#include "mqtt/access/tenant/tallies.h"
 #include "mqtt/queue/machine.h"
 #include "mqtt/stream/journal.h"
 #include "mqtt/stream/partition.h"
-#include "mqtt/tenant/tallies.h"
 
 namespace skald::stream {
 

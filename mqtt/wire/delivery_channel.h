@@ -43,7 +43,7 @@
 
 #include "config/base/ids.h"
 #include "kv/timing.h"
-#include "mqtt/tenant/budget.h"
+#include "mqtt/access/tenant/budget.h"
 #include "mqtt/wire/delivery_item.h"
 
 namespace skald::wire {

@@ -15,9 +15,9 @@
 #include <string_view>
 #include <vector>
 
-#include "mqtt/auth/mosquitto_files.h"
-#include "mqtt/auth/rights.h"
-#include "mqtt/auth/stored_hash.h"
+#include "mqtt/access/auth/mosquitto_files.h"
+#include "mqtt/access/auth/rights.h"
+#include "mqtt/access/auth/stored_hash.h"
 #include "mqtt/protocol/topic/topic.h"
 #include "tests/fuzz/fault.h"
 

@@ -1,6 +1,7 @@
 // Samples of the formats that release 1.2.0 has added. See pinned_bytes_test.cc.
 #include "balancers/cluster/scrubs.h"
-#include "mqtt/auth/stored_user.h"
+#include "mqtt/access/auth/stored_user.h"
+#include "mqtt/access/records/notes.h"
 #include "mqtt/dist/codec.h"
 #include "mqtt/dist/keys.h"
 #include "mqtt/inbox/codec.h"
@@ -8,7 +9,6 @@
 #include "mqtt/inbox/record.h"
 #include "mqtt/journal/entry.h"
 #include "mqtt/problems/watch.h"
-#include "mqtt/records/notes.h"
 #include "mqtt/setup/stored.h"
 #include "mqtt/sink/metric_names.h"
 #include "mqtt/stream/records.h"

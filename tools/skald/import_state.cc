@@ -15,11 +15,11 @@
 
 #include "config/file.h"
 #include "config/keys.h"
+#include "mqtt/access/auth/load_directory.h"
 #include "mqtt/admin/operations/clients.h"
 #include "mqtt/admin/operations/overview.h"
 #include "mqtt/admin/operations/topics.h"
 #include "mqtt/admin/operations/users.h"
-#include "mqtt/auth/load_directory.h"
 #include "mqtt/protocol/codec/reasons.h"
 #include "tools/skald/ctl.h"
 #include "tools/skald/local_client.h"

@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "mqtt/access/auth/emqx_users.h"
 #include "mqtt/admin/operations/users.h"
-#include "mqtt/auth/emqx_users.h"
 #include "tools/skald/operator.h"
 
 namespace skald::tools {

@@ -14,8 +14,8 @@
 
 #include "config/keys.h"
 #include "config/load.h"
-#include "mqtt/auth/directory.h"
-#include "mqtt/auth/password.h"
+#include "mqtt/access/auth/directory.h"
+#include "mqtt/access/auth/password.h"
 #include "tools/skald/password_file.h"
 
 namespace skald::tools {

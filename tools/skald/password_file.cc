@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "config/file.h"
-#include "mqtt/auth/directory.h"
-#include "mqtt/auth/mosquitto_files.h"
+#include "mqtt/access/auth/directory.h"
+#include "mqtt/access/auth/mosquitto_files.h"
 #include "tools/skald/files.h"
 
 namespace skald::tools {

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "config/base/result.h"
-#include "mqtt/auth/password.h"
+#include "mqtt/access/auth/password.h"
 
 namespace skald::tools {
 

@@ -29,7 +29,7 @@
 #include "config/keys.h"
 #include "config/load.h"
 #include "gossip/hello.h"
-#include "mqtt/auth/load_directory.h"
+#include "mqtt/access/auth/load_directory.h"
 #include "mqtt/restore/restore.h"
 #include "mqtt/session/configured_limits.h"
 #include "mqtt/sink/rule_chains.h"

@@ -6,8 +6,8 @@
 
 #include "config/base/text.h"
 #include "config/file.h"
+#include "mqtt/access/auth/stored_user.h"
 #include "mqtt/admin/operations/json.h"
-#include "mqtt/auth/stored_user.h"
 
 namespace skald::tools {
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "config/keys.h"
+#include "mqtt/access/auth/confinement.h"
 #include "mqtt/admin/known_tenants.h"
 #include "mqtt/admin/loop/backfill_queries.h"
 #include "mqtt/admin/loop/journal_queries.h"
@@ -18,7 +19,6 @@
 #include "mqtt/admin/operations/message_row.h"
 #include "mqtt/admin/operations/trace_marks.h"
 #include "mqtt/admin/planning.h"
-#include "mqtt/auth/confinement.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/connections/connections.h"
 #include "mqtt/broker/direct/fleet_commands.h"

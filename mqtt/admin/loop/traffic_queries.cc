@@ -5,7 +5,7 @@
 #include <functional>
 #include <vector>
 
-#include "mqtt/auth/base64.h"
+#include "mqtt/access/auth/base64.h"
 
 namespace skald::admin {
 

@@ -3,11 +3,11 @@
 #include "config/base/hex.h"
 #include "config/base/text.h"
 #include "config/keys.h"
+#include "mqtt/access/auth/account_editor.h"
+#include "mqtt/access/auth/explain.h"
 #include "mqtt/admin/operations/accounts.h"
 #include "mqtt/admin/operations/catalog.h"
 #include "mqtt/admin/operations/units.h"
-#include "mqtt/auth/account_editor.h"
-#include "mqtt/auth/explain.h"
 
 namespace skald::admin {
 

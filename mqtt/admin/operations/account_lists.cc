@@ -3,14 +3,14 @@
 #include <map>
 
 #include "config/api_token.h"
+#include "mqtt/access/auth/account_editor.h"
+#include "mqtt/access/auth/bans.h"
+#include "mqtt/access/auth/base64.h"
+#include "mqtt/access/auth/confinement.h"
+#include "mqtt/access/records/notes.h"
 #include "mqtt/admin/operations/accounts.h"
 #include "mqtt/admin/operations/tenants.h"
 #include "mqtt/admin/operations/users.h"
-#include "mqtt/auth/account_editor.h"
-#include "mqtt/auth/bans.h"
-#include "mqtt/auth/base64.h"
-#include "mqtt/auth/confinement.h"
-#include "mqtt/records/notes.h"
 
 namespace skald::admin {
 

@@ -2,9 +2,9 @@
 #include <absl/strings/str_join.h>
 
 #include "config/base/text.h"
+#include "mqtt/access/auth/account_editor.h"
+#include "mqtt/access/auth/bans.h"
 #include "mqtt/admin/operations/accounts.h"
-#include "mqtt/auth/account_editor.h"
-#include "mqtt/auth/bans.h"
 
 namespace skald::admin {
 namespace {

@@ -11,10 +11,10 @@
 #include "config/base/release.h"
 #include "config/base/wall_time.h"
 #include "config/options.h"
+#include "mqtt/access/auth/directory.h"
+#include "mqtt/access/records/command.h"
 #include "mqtt/admin/operations/plan.h"
 #include "mqtt/admin/operations/users.h"
-#include "mqtt/auth/directory.h"
-#include "mqtt/records/command.h"
 
 namespace skald::admin {
 

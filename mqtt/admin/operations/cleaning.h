@@ -9,12 +9,12 @@
 #include "config/base/duration.h"
 #include "config/filters.h"
 #include "config/keys.h"
+#include "mqtt/access/auth/confinement.h"
+#include "mqtt/access/auth/directory.h"
 #include "mqtt/admin/operations/operation.h"
 #include "mqtt/admin/operations/plan.h"
 #include "mqtt/admin/operations/units.h"
 #include "mqtt/admin/operations/views.h"
-#include "mqtt/auth/confinement.h"
-#include "mqtt/auth/directory.h"
 
 namespace skald::admin {
 

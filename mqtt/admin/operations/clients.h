@@ -9,14 +9,14 @@
 #include <vector>
 
 #include "config/keys.h"
+#include "mqtt/access/auth/confinement.h"
+#include "mqtt/access/auth/directory.h"
 #include "mqtt/admin/operations/cleaning.h"
 #include "mqtt/admin/operations/erasure.h"
 #include "mqtt/admin/operations/operation.h"
 #include "mqtt/admin/operations/story.h"
 #include "mqtt/admin/operations/units.h"
 #include "mqtt/admin/operations/views.h"
-#include "mqtt/auth/confinement.h"
-#include "mqtt/auth/directory.h"
 #include "mqtt/protocol/codec/utf8.h"
 
 namespace skald::admin {

@@ -4,9 +4,9 @@
 
 #include "config/base/assert.h"
 #include "config/base/units.h"
+#include "mqtt/access/auth/confinement.h"
+#include "mqtt/access/auth/directory.h"
 #include "mqtt/admin/operations/catalog.h"
-#include "mqtt/auth/confinement.h"
-#include "mqtt/auth/directory.h"
 
 namespace skald::admin {
 

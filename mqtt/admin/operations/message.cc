@@ -2,8 +2,8 @@
 
 #include <utility>
 
+#include "mqtt/access/auth/base64.h"
 #include "mqtt/admin/operations/topics.h"
-#include "mqtt/auth/base64.h"
 #include "mqtt/protocol/codec/limits.h"
 #include "mqtt/protocol/codec/utf8.h"
 #include "mqtt/protocol/codec/writer.h"

@@ -2,10 +2,10 @@
 #pragma once
 
 #include "config/keys.h"
+#include "mqtt/access/auth/rights.h"
 #include "mqtt/admin/operations/operation.h"
 #include "mqtt/admin/operations/units.h"
 #include "mqtt/admin/operations/views.h"
-#include "mqtt/auth/rights.h"
 #include "mqtt/protocol/topic/topic.h"
 
 namespace skald::admin {

@@ -8,8 +8,8 @@
 #include "config/base/utf8.h"
 #include "config/definition.h"
 #include "config/keys.h"
-#include "mqtt/auth/directory.h"
-#include "mqtt/auth/stored_user.h"
+#include "mqtt/access/auth/directory.h"
+#include "mqtt/access/auth/stored_user.h"
 
 namespace skald::admin {
 namespace {

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "config/base/duration.h"
+#include "mqtt/access/auth/identity.h"
 #include "mqtt/admin/operations/views.h"
-#include "mqtt/auth/identity.h"
 #include "mqtt/problems/ends.h"
 #include "mqtt/problems/watch.h"
 

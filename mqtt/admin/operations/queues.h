@@ -11,10 +11,10 @@
 
 #include "config/keys.h"
 #include "config/queues.h"
+#include "mqtt/access/auth/directory.h"
 #include "mqtt/admin/operations/operation.h"
 #include "mqtt/admin/operations/units.h"
 #include "mqtt/admin/operations/views.h"
-#include "mqtt/auth/directory.h"
 #include "mqtt/protocol/topic/topic.h"
 
 namespace skald::admin {

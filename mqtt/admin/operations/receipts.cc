@@ -3,9 +3,9 @@
 #include <set>
 
 #include "config/keys.h"
+#include "mqtt/access/auth/base64.h"
 #include "mqtt/admin/operations/units.h"
 #include "mqtt/admin/operations/views.h"
-#include "mqtt/auth/base64.h"
 #include "mqtt/inbox/receipt.h"
 #include "mqtt/protocol/codec/utf8.h"
 

@@ -6,9 +6,9 @@
 #include <tuple>
 
 #include "config/base/duration.h"
+#include "mqtt/access/auth/base64.h"
 #include "mqtt/admin/operations/clients.h"
 #include "mqtt/admin/operations/streams.h"
-#include "mqtt/auth/base64.h"
 
 namespace skald::admin {
 

@@ -7,9 +7,9 @@
 
 #include "config/bridges.h"
 #include "config/keys.h"
+#include "mqtt/access/auth/identity.h"
+#include "mqtt/access/auth/stored_user.h"
 #include "mqtt/admin/operations/views.h"
-#include "mqtt/auth/identity.h"
-#include "mqtt/auth/stored_user.h"
 
 namespace skald::admin {
 namespace {

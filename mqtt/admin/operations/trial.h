@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "config/definition.h"
+#include "mqtt/access/records/command.h"
 #include "mqtt/admin/operations/cluster_status.h"
 #include "mqtt/admin/operations/operation.h"
 #include "mqtt/admin/operations/plan.h"
-#include "mqtt/records/command.h"
 
 namespace skald::admin {
 

@@ -9,11 +9,11 @@
 #include "config/base/duration.h"
 #include "config/base/text.h"
 #include "config/keys.h"
+#include "mqtt/access/auth/stored_user.h"
 #include "mqtt/admin/operations/operation.h"
 #include "mqtt/admin/operations/permissions.h"
 #include "mqtt/admin/operations/units.h"
 #include "mqtt/admin/operations/views.h"
-#include "mqtt/auth/stored_user.h"
 
 namespace skald::admin {
 

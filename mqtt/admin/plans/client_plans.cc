@@ -1,7 +1,7 @@
 // The plans of commands about clients, and about the users and tenants that they belong to.
+#include "mqtt/access/auth/explain.h"
 #include "mqtt/admin/plans/plans.h"
 #include "mqtt/admin/tenant_limits.h"
-#include "mqtt/auth/explain.h"
 
 namespace skald::admin {
 namespace {

@@ -6,9 +6,9 @@
 #include <set>
 
 #include "config/base/text.h"
+#include "mqtt/access/auth/bans.h"
+#include "mqtt/access/auth/filters.h"
 #include "mqtt/admin/operations/trial.h"
-#include "mqtt/auth/bans.h"
-#include "mqtt/auth/filters.h"
 #include "mqtt/protocol/topic/streams.h"
 
 namespace skald::admin {

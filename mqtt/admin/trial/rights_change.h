@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "mqtt/auth/directory.h"
+#include "mqtt/access/auth/directory.h"
 
 namespace skald::admin {
 

@@ -4,11 +4,11 @@
 #include <memory>
 #include <utility>
 
-#include "mqtt/auth/bans.h"
-#include "mqtt/auth/stored_user.h"
+#include "mqtt/access/auth/bans.h"
+#include "mqtt/access/auth/stored_user.h"
+#include "mqtt/access/records/state.h"
 #include "mqtt/broker/loop/changed_filter.h"
 #include "mqtt/broker/publishing/sparkplug.h"
-#include "mqtt/records/state.h"
 
 namespace skald::broker {
 

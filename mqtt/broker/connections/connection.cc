@@ -5,12 +5,12 @@
 #include <utility>
 
 #include "kv/timing.h"
+#include "mqtt/access/tenant/budget_guards.h"
 #include "mqtt/broker/connections/connections.h"
 #include "mqtt/broker/loop/answer_time.h"
 #include "mqtt/broker/loop/guards.h"
 #include "mqtt/broker/loop/lease_barrier.h"
 #include "mqtt/protocol/codec/reasons.h"
-#include "mqtt/tenant/budget_guards.h"
 
 namespace skald::broker {
 

@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-#include "mqtt/auth/authority.h"
+#include "mqtt/access/auth/authority.h"
 #include "mqtt/broker/connections/client_transport.h"
 #include "mqtt/broker/connections/connection_host.h"
 #include "mqtt/broker/connections/pace.h"

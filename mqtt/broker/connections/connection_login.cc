@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
-#include "mqtt/auth/bans.h"
-#include "mqtt/auth/scram.h"
+#include "mqtt/access/auth/bans.h"
+#include "mqtt/access/auth/scram.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/connections/connections.h"
 #include "mqtt/broker/connections/drain.h"

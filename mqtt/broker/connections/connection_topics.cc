@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "config/listener_topics.h"
-#include "mqtt/auth/placeholders.h"
+#include "mqtt/access/auth/placeholders.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/connections/connections.h"
 #include "mqtt/protocol/topic/streams.h"

@@ -4,8 +4,8 @@
 #include <cstdint>
 #include <utility>
 
+#include "mqtt/access/tenant/budget_guards.h"
 #include "mqtt/broker/connections/connection.h"
-#include "mqtt/tenant/budget_guards.h"
 
 namespace skald::broker {
 

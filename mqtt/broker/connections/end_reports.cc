@@ -1,7 +1,7 @@
 #include "mqtt/broker/connections/end_reports.h"
 
 #include "config/problems/kinds.h"
-#include "mqtt/auth/bans.h"
+#include "mqtt/access/auth/bans.h"
 #include "mqtt/broker/connections/connection.h"
 
 namespace skald::broker {

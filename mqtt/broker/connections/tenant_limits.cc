@@ -6,11 +6,11 @@
 
 #include "config/limits.h"
 #include "config/problems/kinds.h"
+#include "mqtt/access/tenant/budget_guards.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/protocol/topic/topic.h"
 #include "mqtt/queue/types.h"
 #include "mqtt/session/configured_limits.h"
-#include "mqtt/tenant/budget_guards.h"
 
 namespace skald::broker {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "config/sinks.h"
-#include "mqtt/auth/listed_names.h"
-#include "mqtt/records/state.h"
+#include "mqtt/access/auth/listed_names.h"
+#include "mqtt/access/records/state.h"
 
 namespace skald::broker {
 namespace {

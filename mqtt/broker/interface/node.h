@@ -19,7 +19,9 @@
 #include "kv/range/descriptor.h"
 #include "kv/range/serve_lease.h"
 #include "kv/timing.h"
-#include "mqtt/auth/directory.h"
+#include "mqtt/access/auth/directory.h"
+#include "mqtt/access/tenant/storage_budgets.h"
+#include "mqtt/access/tenant/totals.h"
 #include "mqtt/broker/monitoring/client_log.h"
 #include "mqtt/dispatch/inbox_delivery.h"
 #include "mqtt/dispatch/receivers.h"
@@ -27,8 +29,6 @@
 #include "mqtt/inbox/types.h"
 #include "mqtt/retain/state_machine.h"
 #include "mqtt/session/stuck_messages.h"
-#include "mqtt/tenant/storage_budgets.h"
-#include "mqtt/tenant/totals.h"
 #include "mqtt/wire/delivery_channel.h"
 
 namespace skald::setup {

@@ -10,13 +10,13 @@
 #include <vector>
 
 #include "config/base/notice.h"
-#include "mqtt/auth/login_queue.h"
+#include "mqtt/access/auth/login_queue.h"
+#include "mqtt/access/records/command.h"
 #include "mqtt/broker/interface/messages.h"
 #include "mqtt/dispatch/back_pressure.h"
 #include "mqtt/dispatch/dispatch.h"
 #include "mqtt/inbox/types.h"
 #include "mqtt/protocol/publication.h"
-#include "mqtt/records/command.h"
 #include "mqtt/wire/delivery_channel.h"
 
 namespace skald::setup {

@@ -1,7 +1,7 @@
 // The options of the authenticator's scheduler, from those of the node.
 #pragma once
 
-#include "mqtt/auth/login_scheduler.h"
+#include "mqtt/access/auth/login_scheduler.h"
 #include "mqtt/broker/loop/answer_time.h"
 
 namespace skald::broker {

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "config/base/release.h"
-#include "mqtt/auth/lookup_verdict.h"
-#include "mqtt/auth/service.h"
+#include "mqtt/access/auth/lookup_verdict.h"
+#include "mqtt/access/auth/service.h"
 #include "mqtt/broker/loop/answer_time.h"
 #include "mqtt/protocol/codec/reasons.h"
 

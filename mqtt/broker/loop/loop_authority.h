@@ -14,10 +14,10 @@
 #include <string>
 #include <utility>
 
-#include "mqtt/auth/admission.h"
-#include "mqtt/auth/authority.h"
-#include "mqtt/auth/scram.h"
-#include "mqtt/auth/weak_cache.h"
+#include "mqtt/access/auth/admission.h"
+#include "mqtt/access/auth/authority.h"
+#include "mqtt/access/auth/scram.h"
+#include "mqtt/access/auth/weak_cache.h"
 #include "mqtt/broker/interface/messages.h"
 #include "mqtt/broker/interface/ready.h"
 #include "mqtt/broker/loop/loop_stats.h"

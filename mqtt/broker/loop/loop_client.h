@@ -9,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "mqtt/auth/authorizer.h"
+#include "mqtt/access/auth/authorizer.h"
 #include "mqtt/broker/loop/peer.h"
 #include "mqtt/broker/loop/persistent_session.h"
 #include "mqtt/session/session.h"

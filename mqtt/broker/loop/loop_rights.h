@@ -16,8 +16,8 @@
 #include <utility>
 #include <vector>
 
-#include "mqtt/auth/authorizer.h"
-#include "mqtt/auth/explain.h"
+#include "mqtt/access/auth/authorizer.h"
+#include "mqtt/access/auth/explain.h"
 #include "mqtt/bridge/state_guard.h"
 #include "mqtt/broker/interface/messages.h"
 #include "mqtt/broker/interface/ready.h"

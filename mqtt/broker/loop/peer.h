@@ -6,8 +6,8 @@
 #include <string>
 
 #include "config/options.h"
-#include "mqtt/auth/identity.h"
-#include "mqtt/auth/login_dialect.h"
+#include "mqtt/access/auth/identity.h"
+#include "mqtt/access/auth/login_dialect.h"
 
 namespace skald::dist {
 class InboxMatches;

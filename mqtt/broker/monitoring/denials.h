@@ -14,9 +14,9 @@
 #include <tuple>
 #include <vector>
 
-#include "mqtt/auth/identity.h"
+#include "mqtt/access/auth/identity.h"
+#include "mqtt/access/tenant/fair_pool.h"
 #include "mqtt/protocol/publication.h"
-#include "mqtt/tenant/fair_pool.h"
 
 namespace skald::broker {
 

@@ -11,9 +11,9 @@
 #include <string_view>
 #include <vector>
 
-#include "mqtt/auth/identity.h"
+#include "mqtt/access/auth/identity.h"
+#include "mqtt/access/tenant/fair_pool.h"
 #include "mqtt/protocol/publication.h"
-#include "mqtt/tenant/fair_pool.h"
 
 namespace skald::broker {
 

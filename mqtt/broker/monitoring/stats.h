@@ -12,10 +12,10 @@
 #include <vector>
 
 #include "config/base/stat.h"
-#include "mqtt/auth/shown_certificate.h"
+#include "mqtt/access/auth/shown_certificate.h"
+#include "mqtt/access/tenant/share.h"
 #include "mqtt/broker/monitoring/events.h"
 #include "mqtt/session/session.h"
-#include "mqtt/tenant/share.h"
 
 namespace skald::broker {
 

@@ -4,7 +4,7 @@
 #include <tuple>
 
 #include "config/base/utf8.h"
-#include "mqtt/auth/failure_limiter.h"
+#include "mqtt/access/auth/failure_limiter.h"
 #include "mqtt/broker/monitoring/end_reason.h"
 
 namespace skald::broker {

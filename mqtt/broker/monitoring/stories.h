@@ -17,11 +17,11 @@
 #include <tuple>
 #include <vector>
 
-#include "mqtt/auth/creations.h"
+#include "mqtt/access/auth/creations.h"
+#include "mqtt/access/tenant/fair_pool.h"
 #include "mqtt/broker/monitoring/client_counts.h"
 #include "mqtt/protocol/publication.h"
 #include "mqtt/session/session.h"
-#include "mqtt/tenant/fair_pool.h"
 
 namespace skald::broker {
 

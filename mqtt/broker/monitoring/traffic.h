@@ -16,7 +16,7 @@
 #include <string_view>
 #include <vector>
 
-#include "mqtt/auth/shown_certificate.h"
+#include "mqtt/access/auth/shown_certificate.h"
 #include "mqtt/broker/monitoring/last_values.h"
 #include "mqtt/broker/monitoring/sampler.h"
 

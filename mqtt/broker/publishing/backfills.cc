@@ -6,7 +6,7 @@
 #include "config/base/random.h"
 #include "config/keys.h"
 #include "config/sinks.h"
-#include "mqtt/auth/filters.h"
+#include "mqtt/access/auth/filters.h"
 #include "mqtt/queue/block.h"
 #include "mqtt/sink/sparkplug_topic.h"
 #include "mqtt/stream/start.h"

@@ -2,8 +2,8 @@
 
 #include "config/keys.h"
 #include "config/problems/kinds.h"
-#include "mqtt/auth/bans.h"
-#include "mqtt/auth/stored_user.h"
+#include "mqtt/access/auth/bans.h"
+#include "mqtt/access/auth/stored_user.h"
 #include "mqtt/protocol/topic/delayed.h"
 #include "mqtt/queue/envelope.h"
 #include "mqtt/queue/guards.h"

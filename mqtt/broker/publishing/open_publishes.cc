@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "config/problems/kinds.h"
+#include "mqtt/access/tenant/budget_guards.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/protocol/codec/reasons.h"
-#include "mqtt/tenant/budget_guards.h"
 
 namespace skald::broker {
 

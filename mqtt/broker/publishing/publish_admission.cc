@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "mqtt/access/tenant/budget_guards.h"
 #include "mqtt/dispatch/stored_receivers.h"
 #include "mqtt/inbox/keys.h"
-#include "mqtt/tenant/budget_guards.h"
 
 namespace skald::broker {
 

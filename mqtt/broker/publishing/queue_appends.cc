@@ -3,8 +3,9 @@
 #include <algorithm>
 
 #include "config/base/random.h"
-#include "mqtt/auth/role.h"
-#include "mqtt/auth/stored_user.h"
+#include "mqtt/access/auth/role.h"
+#include "mqtt/access/auth/stored_user.h"
+#include "mqtt/access/tenant/budget_guards.h"
 #include "mqtt/broker/loop/overdue.h"
 #include "mqtt/dispatch/stored_receivers.h"
 #include "mqtt/protocol/topic/delayed.h"
@@ -12,7 +13,6 @@
 #include "mqtt/queue/block.h"
 #include "mqtt/queue/due_order.h"
 #include "mqtt/queue/guards.h"
-#include "mqtt/tenant/budget_guards.h"
 
 namespace skald::broker {
 

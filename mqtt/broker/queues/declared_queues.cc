@@ -5,10 +5,10 @@
 #include "config/keys.h"
 #include "config/queues.h"
 #include "config/sinks.h"
+#include "mqtt/access/records/state.h"
 #include "mqtt/bridge/bridge_list.h"
 #include "mqtt/cleanup_guards.h"
 #include "mqtt/queue/names.h"
-#include "mqtt/records/state.h"
 #include "mqtt/setup/stored.h"
 #include "mqtt/sink/sink_list.h"
 

@@ -3,13 +3,13 @@
 #include <algorithm>
 
 #include "config/filters.h"
+#include "mqtt/access/tenant/budget_guards.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/loop/guards.h"
 #include "mqtt/protocol/topic/sorted_filters.h"
 #include "mqtt/protocol/topic/topic.h"
 #include "mqtt/queue/envelope.h"
 #include "mqtt/session/stall_watch.h"
-#include "mqtt/tenant/budget_guards.h"
 
 namespace skald::broker {
 

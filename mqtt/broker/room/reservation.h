@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "mqtt/tenant/cost.h"
+#include "mqtt/access/tenant/cost.h"
 
 namespace skald::broker {
 

@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "mqtt/auth/role.h"
+#include "mqtt/access/auth/role.h"
+#include "mqtt/access/tenant/budget_guards.h"
+#include "mqtt/access/tenant/user_rates.h"
 #include "mqtt/inbox/client.h"
 #include "mqtt/queue/cost.h"
-#include "mqtt/tenant/budget_guards.h"
-#include "mqtt/tenant/user_rates.h"
 
 namespace skald::broker {
 

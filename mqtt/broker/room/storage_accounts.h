@@ -1,5 +1,5 @@
 // The only place where a loop compares what it wants to store with its tenant's room: the shares of
-// disk and memory (mqtt/tenant/storage_budgets.h), the pace of writes, and the configured totals of
+// disk and memory (mqtt/access/tenant/storage_budgets.h), the pace of writes, and the configured totals of
 // queued bytes. It counts what is under way, because replicas charge only what they have applied.
 //
 // Owned by the LoopState. It has one account for each tenant that the loop has served.
@@ -14,9 +14,9 @@
 #include <string>
 #include <string_view>
 
+#include "mqtt/access/tenant/write_pace.h"
 #include "mqtt/broker/interface/node.h"
 #include "mqtt/broker/room/demand.h"
-#include "mqtt/tenant/write_pace.h"
 
 namespace skald::broker {
 

@@ -9,6 +9,7 @@
 #include "config/problems/kinds.h"
 #include "config/queues.h"
 #include "kv/timing.h"
+#include "mqtt/access/tenant/budget_guards.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/connections/tenant_limits.h"
 #include "mqtt/broker/loop/guards.h"
@@ -18,7 +19,6 @@
 #include "mqtt/inbox/takeover_loop.h"
 #include "mqtt/presence_guards.h"
 #include "mqtt/queue/names.h"
-#include "mqtt/tenant/budget_guards.h"
 
 namespace skald::broker {
 

@@ -10,9 +10,9 @@
 #include <cstdint>
 #include <span>
 
+#include "mqtt/access/tenant/budget.h"
 #include "mqtt/broker/interface/messages.h"
 #include "mqtt/session/stored.h"
-#include "mqtt/tenant/budget.h"
 
 namespace skald::broker {
 

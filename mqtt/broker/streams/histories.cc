@@ -5,7 +5,7 @@
 #include <tuple>
 
 #include "config/keys.h"
-#include "mqtt/auth/filters.h"
+#include "mqtt/access/auth/filters.h"
 #include "mqtt/stream/start.h"
 
 namespace skald::broker {

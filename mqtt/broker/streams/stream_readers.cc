@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "mqtt/auth/filters.h"
+#include "mqtt/access/auth/filters.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/stream/guards.h"
 #include "mqtt/stream/start.h"

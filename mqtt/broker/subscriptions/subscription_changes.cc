@@ -5,12 +5,12 @@
 // connection has closed. DISCONNECT does not cancel earlier packets.
 #include <algorithm>
 
+#include "mqtt/access/tenant/budget_guards.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/loop/guards.h"
 #include "mqtt/broker/subscriptions/subscriptions.h"
 #include "mqtt/broker/subscriptions/sys_topic.h"
 #include "mqtt/protocol/topic/topic.h"
-#include "mqtt/tenant/budget_guards.h"
 
 namespace skald::broker {
 

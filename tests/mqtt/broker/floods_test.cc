@@ -3,14 +3,14 @@
 #include <boost/test/unit_test.hpp>
 #include <functional>
 
-#include "mqtt/auth/answer_memory.h"
-#include "mqtt/auth/login_queue.h"
-#include "mqtt/auth/operator_logins.h"
+#include "mqtt/access/auth/answer_memory.h"
+#include "mqtt/access/auth/login_queue.h"
+#include "mqtt/access/auth/operator_logins.h"
+#include "mqtt/access/tenant/fair_queue.h"
 #include "mqtt/broker/monitoring/denials.h"
 #include "mqtt/broker/monitoring/stories.h"
 #include "mqtt/broker/monitoring/traffic.h"
 #include "mqtt/journal/buffer.h"
-#include "mqtt/tenant/fair_queue.h"
 
 namespace skald::broker::floods_test {
 namespace {

@@ -1,6 +1,6 @@
 #include "tests/mqtt/broker/matrix_world.h"
 
-#include "mqtt/auth/mosquitto_files.h"
+#include "mqtt/access/auth/mosquitto_files.h"
 #include "mqtt/broker/direct/receipt_calls.h"
 #include "mqtt/broker/queues/queue_calls.h"
 #include "mqtt/broker/streams/declared_streams.h"

@@ -7,7 +7,7 @@
 #include "kv/range/backup_file.h"
 #include "kv/store/data_directory.h"
 #include "kv/timing.h"
-#include "mqtt/auth/load_directory.h"
+#include "mqtt/access/auth/load_directory.h"
 #include "tests/kv/store/fault_file_system.h"
 
 namespace skald::restore {

@@ -7,7 +7,7 @@
 #include <google/protobuf/timestamp.pb.h>
 
 #include "config/base/assert.h"
-#include "mqtt/auth/base64.h"
+#include "mqtt/access/auth/base64.h"
 
 namespace skald::sink {
 

@@ -6,7 +6,7 @@
 
 #include "actors/sql/sql_connection.h"
 #include "config/file.h"
-#include "mqtt/auth/load_directory.h"
+#include "mqtt/access/auth/load_directory.h"
 #include "tools/skald/program.h"
 
 namespace skald::script {

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
+#include "mqtt/access/records/state.h"
 #include "mqtt/admin/operations/catalog.h"
 #include "mqtt/admin/operations/descriptor.h"
 #include "mqtt/admin/operations/json.h"
-#include "mqtt/records/state.h"
 #include "tests/scripts/runner/filters.h"
 
 namespace skald::script {

@@ -1,5 +1,5 @@
 // Scripted cases of tenants that share the memory and the connections of a node
-// (mqtt/tenant/budget.h).
+// (mqtt/access/tenant/budget.h).
 #include <string>
 
 #include "tests/mqtt/broker/world.h"

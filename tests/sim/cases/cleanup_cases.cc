@@ -2,10 +2,10 @@
 #include <memory>
 #include <string>
 
-#include "mqtt/auth/stored_user.h"
+#include "mqtt/access/auth/stored_user.h"
+#include "mqtt/access/records/notes.h"
 #include "mqtt/broker/queues/queue_calls.h"
 #include "mqtt/queue/names.h"
-#include "mqtt/records/notes.h"
 #include "mqtt/stores/dist_service.h"
 #include "mqtt/stores/inbox_replica.h"
 #include "mqtt/stores/retain_service.h"

@@ -1,13 +1,13 @@
 // Scripted cases of disks with little or no room. Guard numbers refer to kv/host/guards.h, except
-// for 140 and 629 (kv/range/guards.h) and 614 (mqtt/tenant/budget_guards.h).
+// for 140 and 629 (kv/range/guards.h) and 614 (mqtt/access/tenant/budget_guards.h).
 #include <memory>
 #include <string>
 
 #include "kv/host/disk_room.h"
 #include "kv/host/maintenance.h"
 #include "kv/store/memory_engine.h"
-#include "mqtt/tenant/free_disk.h"
-#include "mqtt/tenant/share.h"
+#include "mqtt/access/tenant/free_disk.h"
+#include "mqtt/access/tenant/share.h"
 #include "tests/mqtt/broker/world.h"
 #include "tests/sim/cases/cases.h"
 

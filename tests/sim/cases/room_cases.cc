@@ -1,4 +1,4 @@
-// Scripted cases for the guards of mqtt/tenant/budget_guards.h (docs/guides/room.md).
+// Scripted cases for the guards of mqtt/access/tenant/budget_guards.h (docs/guides/room.md).
 #include <string>
 #include <vector>
 

@@ -4,7 +4,7 @@
 #include <cstdlib>
 
 #include "config/filters.h"
-#include "mqtt/auth/json.h"
+#include "mqtt/access/auth/json.h"
 
 namespace skald::sim {
 

@@ -1,7 +1,7 @@
 // Helper types that the source files of MqttNode share, such as the state of one event loop.
 #pragma once
 
-#include "mqtt/tenant/user_rates.h"
+#include "mqtt/access/tenant/user_rates.h"
 #include "tests/sim/nodes/mqtt_node.h"
 
 namespace skald::sim {

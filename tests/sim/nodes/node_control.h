@@ -15,8 +15,8 @@
 
 #include "balancers/cluster/cluster.h"
 #include "balancers/pace.h"
+#include "mqtt/access/tenant/usage_exchange.h"
 #include "mqtt/node/lifecycle.h"
-#include "mqtt/tenant/usage_exchange.h"
 #include "tests/sim/nodes/mqtt_node.h"
 
 namespace skald::sim {

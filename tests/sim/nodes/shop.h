@@ -4,7 +4,7 @@
 #include <functional>
 #include <string>
 
-#include "mqtt/auth/mosquitto_files.h"
+#include "mqtt/access/auth/mosquitto_files.h"
 #include "mqtt/broker/queues/queue_calls.h"
 #include "mqtt/broker/streams/declared_streams.h"
 #include "mqtt/queue/names.h"
