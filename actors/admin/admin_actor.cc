@@ -10,7 +10,7 @@
 #include "actors/process/log.h"
 #include "actors/process/logging.h"
 #include "mqtt/admin/operations/admin_codec.h"
-#include "mqtt/dist/route_snapshot.h"
+#include "mqtt/state/dist/route_snapshot.h"
 
 namespace skald::actors {
 

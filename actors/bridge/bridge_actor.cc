@@ -8,7 +8,7 @@
 #include "config/base/assert.h"
 #include "config/queues.h"
 #include "kv/host/store_id.h"
-#include "mqtt/inbox/keys.h"
+#include "mqtt/state/inbox/keys.h"
 
 namespace skald::actors {
 

@@ -7,7 +7,7 @@
 
 #include "mqtt/broker/interface/messages.h"
 #include "mqtt/dispatch/dispatch.h"
-#include "mqtt/journal/entry.h"
+#include "mqtt/state/journal/entry.h"
 
 namespace skald::actors {
 

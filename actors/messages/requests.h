@@ -9,7 +9,7 @@
 #include "kv/range/reply.h"
 #include "kv/route/router.h"
 #include "mqtt/broker/interface/messages.h"
-#include "mqtt/inbox/types.h"
+#include "mqtt/state/inbox/types.h"
 
 namespace skald::actors {
 

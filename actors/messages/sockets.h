@@ -6,7 +6,7 @@
 
 #include "mqtt/access/auth/identity.h"
 #include "mqtt/broker/loop/peer.h"
-#include "mqtt/dist/types.h"
+#include "mqtt/state/dist/types.h"
 
 namespace skald::actors::net {
 class Listener;

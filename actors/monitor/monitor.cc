@@ -16,8 +16,8 @@
 #include "config/base/assert.h"
 #include "mqtt/admin/health.h"
 #include "mqtt/admin/known_tenants.h"
-#include "mqtt/journal/buffer.h"
 #include "mqtt/problems/watch.h"
+#include "mqtt/state/journal/buffer.h"
 
 namespace skald::actors {
 

@@ -37,7 +37,7 @@
 #include "mqtt/api/api_handler.h"
 #include "mqtt/api/cross_origin.h"
 #include "mqtt/api/turns.h"
-#include "mqtt/journal/buffer.h"
+#include "mqtt/state/journal/buffer.h"
 
 namespace skald::actors {
 

@@ -56,9 +56,9 @@
 #include "mqtt/access/auth/load_directory.h"
 #include "mqtt/access/tenant/free_disk.h"
 #include "mqtt/admin/health.h"
-#include "mqtt/journal/buffer.h"
 #include "mqtt/node/lifecycle.h"
 #include "mqtt/problems/watch.h"
+#include "mqtt/state/journal/buffer.h"
 
 namespace skald::actors {
 

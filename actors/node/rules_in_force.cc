@@ -8,7 +8,7 @@
 #include "config/sinks.h"
 #include "kv/timing.h"
 #include "mqtt/access/records/state.h"
-#include "mqtt/queue/names.h"
+#include "mqtt/state/queue/names.h"
 
 namespace skald::actors {
 

@@ -10,8 +10,8 @@
 #include "actors/process/entropy.h"
 #include "actors/process/log.h"
 #include "config/sinks.h"
-#include "mqtt/inbox/keys.h"
-#include "mqtt/queue/names.h"
+#include "mqtt/state/inbox/keys.h"
+#include "mqtt/state/queue/names.h"
 
 namespace skald::actors {
 namespace {

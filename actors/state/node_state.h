@@ -53,9 +53,9 @@
 #include "mqtt/admin/operations/backups.h"
 #include "mqtt/admin/operations/overview.h"
 #include "mqtt/node/state.h"
-#include "mqtt/retain/state_machine.h"
 #include "mqtt/session/stuck_messages.h"
 #include "mqtt/setup/rules_in_force.h"
+#include "mqtt/state/retain/state_machine.h"
 
 namespace skald::broker {
 class Stories;

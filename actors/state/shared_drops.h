@@ -4,7 +4,7 @@
 #include <mutex>
 #include <utility>
 
-#include "mqtt/drops.h"
+#include "mqtt/state/drops.h"
 
 namespace skald::actors {
 

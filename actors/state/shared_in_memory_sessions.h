@@ -1,11 +1,11 @@
-// A thread-safe table of in-memory sessions (mqtt/inbox/in_memory_sessions.h). Each CONNECT and
+// A thread-safe table of in-memory sessions (mqtt/state/inbox/in_memory_sessions.h). Each CONNECT and
 // each end of a connection holds its lock for less than a microsecond.
 #pragma once
 
 #include <mutex>
 #include <string_view>
 
-#include "mqtt/inbox/in_memory_sessions.h"
+#include "mqtt/state/inbox/in_memory_sessions.h"
 
 namespace skald::actors {
 

@@ -11,7 +11,7 @@
 #include <mutex>
 #include <utility>
 
-#include "mqtt/retain/snapshot.h"
+#include "mqtt/state/retain/snapshot.h"
 
 namespace skald::actors {
 

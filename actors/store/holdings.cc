@@ -6,13 +6,13 @@
 #include "config/base/store_kind.h"
 #include "kv/range/command.h"
 #include "mqtt/access/records/command.h"
-#include "mqtt/inbox/codec.h"
-#include "mqtt/inbox/keys.h"
-#include "mqtt/inbox/record.h"
-#include "mqtt/queue/codec.h"
-#include "mqtt/queue/records.h"
-#include "mqtt/stream/journal.h"
-#include "mqtt/stream/records.h"
+#include "mqtt/state/inbox/codec.h"
+#include "mqtt/state/inbox/keys.h"
+#include "mqtt/state/inbox/record.h"
+#include "mqtt/state/queue/codec.h"
+#include "mqtt/state/queue/records.h"
+#include "mqtt/state/stream/journal.h"
+#include "mqtt/state/stream/records.h"
 
 namespace skald::actors {
 

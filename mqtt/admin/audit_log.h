@@ -8,7 +8,7 @@
 
 #include "mqtt/admin/node.h"
 #include "mqtt/admin/operations/question.h"
-#include "mqtt/journal/buffer.h"
+#include "mqtt/state/journal/buffer.h"
 
 namespace skald::admin {
 

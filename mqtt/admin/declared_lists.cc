@@ -3,8 +3,8 @@
 #include "config/sinks.h"
 #include "mqtt/admin/operations/queues.h"
 #include "mqtt/admin/operations/streams.h"
-#include "mqtt/queue/names.h"
-#include "mqtt/stream/names.h"
+#include "mqtt/state/queue/names.h"
+#include "mqtt/state/stream/names.h"
 
 namespace skald::admin {
 namespace {

@@ -9,10 +9,10 @@
 
 #include "kv/host/disk_health.h"
 #include "mqtt/admin/operations/question.h"
-#include "mqtt/journal/buffer.h"
 #include "mqtt/node/expiry.h"
 #include "mqtt/problems/watch.h"
 #include "mqtt/protocol/client/stream.h"
+#include "mqtt/state/journal/buffer.h"
 
 namespace skald::admin {
 

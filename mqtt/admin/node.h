@@ -21,8 +21,8 @@
 #include "mqtt/admin/tenant_readings.h"
 #include "mqtt/dispatch/receivers.h"
 #include "mqtt/node/state.h"
-#include "mqtt/retain/snapshot.h"
 #include "mqtt/setup/rules_in_force.h"
+#include "mqtt/state/retain/snapshot.h"
 
 namespace skald::admin {
 

@@ -10,7 +10,7 @@
 #include "config/base/store_kind.h"
 #include "mqtt/access/records/command.h"
 #include "mqtt/admin/messages.h"
-#include "mqtt/journal/entry.h"
+#include "mqtt/state/journal/entry.h"
 
 namespace skald::admin {
 

@@ -4,7 +4,7 @@
 
 #include "mqtt/access/tenant/outlook.h"
 #include "mqtt/admin/tenant_limits.h"
-#include "mqtt/queue/cost.h"
+#include "mqtt/state/queue/cost.h"
 
 namespace skald::admin {
 

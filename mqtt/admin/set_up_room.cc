@@ -5,8 +5,8 @@
 #include "config/toml_scan.h"
 #include "mqtt/admin/declared_lists.h"
 #include "mqtt/admin/operations/catalog.h"
-#include "mqtt/queue/names.h"
-#include "mqtt/stream/names.h"
+#include "mqtt/state/queue/names.h"
+#include "mqtt/state/stream/names.h"
 
 namespace skald::admin {
 namespace {

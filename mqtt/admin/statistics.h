@@ -17,8 +17,8 @@
 #include "mqtt/admin/node.h"
 #include "mqtt/admin/operations/overview.h"
 #include "mqtt/admin/stats.h"
-#include "mqtt/journal/entry.h"
 #include "mqtt/problems/readings.h"
+#include "mqtt/state/journal/entry.h"
 
 namespace skald::admin {
 

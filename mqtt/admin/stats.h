@@ -15,10 +15,10 @@
 #include "mqtt/admin/operations/streams.h"
 #include "mqtt/broker/monitoring/events.h"
 #include "mqtt/broker/monitoring/stats.h"
-#include "mqtt/inbox/session.h"
-#include "mqtt/queue/machine.h"
-#include "mqtt/retain/state_machine.h"
 #include "mqtt/session/session.h"
+#include "mqtt/state/inbox/session.h"
+#include "mqtt/state/queue/machine.h"
+#include "mqtt/state/retain/state_machine.h"
 
 namespace skald::admin {
 

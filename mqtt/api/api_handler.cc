@@ -24,7 +24,7 @@
 #include "mqtt/api/token_hash.h"
 #include "mqtt/protocol/topic/delayed.h"
 #include "mqtt/protocol/topic/topic.h"
-#include "mqtt/queue/names.h"
+#include "mqtt/state/queue/names.h"
 
 namespace skald::api {
 

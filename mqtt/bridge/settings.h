@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "config/options.h"
-#include "mqtt/retain/entry.h"
+#include "mqtt/state/retain/entry.h"
 
 namespace skald::bridge {
 

@@ -1,5 +1,5 @@
 // Chooses which connected member of a shared group gets a message of QoS 0 (MQTT 5.0 section
-// 4.8.2). All other messages go through the group's queue (mqtt/queue/types.h).
+// 4.8.2). All other messages go through the group's queue (mqtt/state/queue/types.h).
 //
 // One per loop. Members take turns. A member that is not ready is skipped, unless no member is
 // ready.
@@ -21,7 +21,7 @@
 namespace skald::dispatch {
 
 /// A hash that identifies a group and is the same on all nodes. `queue` is the id of the group's
-/// queue (mqtt/queue/names.h).
+/// queue (mqtt/state/queue/names.h).
 inline std::uint64_t group_hash(std::string_view tenant, std::string_view queue) {
   return mqtt::persistent_epoch(tenant, queue).node.value;
 }

@@ -10,8 +10,8 @@
 #include "config/problems/kinds.h"
 #include "mqtt/bridge/bridge_list.h"
 #include "mqtt/protocol/topic/topic.h"
-#include "mqtt/queue/names.h"
 #include "mqtt/sink/sink_list.h"
+#include "mqtt/state/queue/names.h"
 
 namespace skald::dispatch {
 

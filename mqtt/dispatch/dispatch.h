@@ -33,11 +33,11 @@
 #include "mqtt/dispatch/received_topics.h"
 #include "mqtt/dispatch/receivers.h"
 #include "mqtt/dispatch/to_nodes.h"
-#include "mqtt/dist/route_snapshot.h"
-#include "mqtt/inbox/types.h"
 #include "mqtt/protocol/publication.h"
 #include "mqtt/protocol/topic/delayed.h"
 #include "mqtt/session/session.h"
+#include "mqtt/state/dist/route_snapshot.h"
+#include "mqtt/state/inbox/types.h"
 #include "mqtt/trace/event.h"
 #include "mqtt/wire/delivery_channel.h"
 

@@ -23,8 +23,8 @@
 #include <variant>
 #include <vector>
 
-#include "mqtt/dist/route_snapshot.h"
 #include "mqtt/protocol/publication.h"
+#include "mqtt/state/dist/route_snapshot.h"
 
 namespace skald::dispatch {
 

@@ -16,9 +16,9 @@
 #include <vector>
 
 #include "mqtt/dispatch/receivers.h"
-#include "mqtt/dist/route_snapshot.h"
 #include "mqtt/protocol/publication.h"
 #include "mqtt/session/delivery.h"
+#include "mqtt/state/dist/route_snapshot.h"
 
 namespace skald::dispatch {
 

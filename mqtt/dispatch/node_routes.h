@@ -37,7 +37,7 @@
 #include "config/base/ids.h"
 #include "config/base/packed_string.h"
 #include "mqtt/dispatch/receivers.h"
-#include "mqtt/dist/types.h"
+#include "mqtt/state/dist/types.h"
 
 namespace skald::dispatch {
 

@@ -17,11 +17,11 @@
 #include <utility>
 #include <vector>
 
-#include "mqtt/dist/route_snapshot.h"
-#include "mqtt/dist/route_table.h"
 #include "mqtt/protocol/codec/packets.h"
 #include "mqtt/protocol/topic/counted.h"
 #include "mqtt/protocol/topic/tenant_tries.h"
+#include "mqtt/state/dist/route_snapshot.h"
+#include "mqtt/state/dist/route_table.h"
 
 namespace skald::session {
 class Session;

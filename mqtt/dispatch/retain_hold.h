@@ -26,7 +26,7 @@
 #include <vector>
 
 #include "mqtt/protocol/publication.h"
-#include "mqtt/retain/types.h"
+#include "mqtt/state/retain/types.h"
 
 namespace skald::dispatch {
 

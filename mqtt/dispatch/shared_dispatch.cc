@@ -10,7 +10,7 @@
 #include "config/queues.h"
 #include "mqtt/dispatch/dispatch.h"
 #include "mqtt/dispatch/stored_receivers.h"
-#include "mqtt/queue/names.h"
+#include "mqtt/state/queue/names.h"
 
 namespace skald::dispatch {
 

@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "config/base/ids.h"
-#include "mqtt/dist/types.h"
 #include "mqtt/protocol/publication.h"
+#include "mqtt/state/dist/types.h"
 #include "mqtt/wire/delivery_item.h"
 
 namespace skald::dispatch {

@@ -9,7 +9,7 @@
 #include "config/base/ids.h"
 #include "config/problems/kinds.h"
 #include "config/problems/symptoms.h"
-#include "mqtt/journal/entry.h"
+#include "mqtt/state/journal/entry.h"
 
 namespace skald::problem {
 

@@ -18,7 +18,7 @@
 #include "mqtt/access/records/state.h"
 #include "mqtt/broker/restore/restored_sessions.h"
 #include "mqtt/node/start_clock.h"
-#include "mqtt/retain/record.h"
+#include "mqtt/state/retain/record.h"
 
 namespace skald::restore {
 

@@ -1,8 +1,8 @@
 #include <map>
 
-#include "mqtt/inbox/keys.h"
-#include "mqtt/inbox/record.h"
 #include "mqtt/salvage/holes.h"
+#include "mqtt/state/inbox/keys.h"
+#include "mqtt/state/inbox/record.h"
 
 namespace skald::salvage {
 namespace {

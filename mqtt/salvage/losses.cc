@@ -3,11 +3,11 @@
 #include "config/base/coding.h"
 #include "kv/range/command.h"
 #include "mqtt/access/records/command.h"
-#include "mqtt/inbox/codec.h"
-#include "mqtt/inbox/keys.h"
-#include "mqtt/retain/codec.h"
-#include "mqtt/retain/record.h"
-#include "mqtt/stream/names.h"
+#include "mqtt/state/inbox/codec.h"
+#include "mqtt/state/inbox/keys.h"
+#include "mqtt/state/retain/codec.h"
+#include "mqtt/state/retain/record.h"
+#include "mqtt/state/stream/names.h"
 
 namespace skald::salvage {
 namespace {

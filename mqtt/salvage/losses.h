@@ -11,7 +11,7 @@
 
 #include "config/base/store_kind.h"
 #include "kv/store/extents.h"
-#include "mqtt/inbox/name.h"
+#include "mqtt/state/inbox/name.h"
 
 namespace skald::salvage {
 

@@ -1,7 +1,7 @@
-#include "mqtt/inbox/keys.h"
 #include "mqtt/protocol/publication_codec.h"
 #include "mqtt/salvage/holes.h"
-#include "mqtt/stream/read.h"
+#include "mqtt/state/inbox/keys.h"
+#include "mqtt/state/stream/read.h"
 
 namespace skald::salvage {
 namespace {

@@ -1,12 +1,12 @@
 #include <map>
 #include <set>
 
-#include "mqtt/inbox/keys.h"
 #include "mqtt/protocol/publication_codec.h"
-#include "mqtt/queue/block.h"
-#include "mqtt/queue/codec.h"
-#include "mqtt/queue/queue.h"
 #include "mqtt/salvage/holes.h"
+#include "mqtt/state/inbox/keys.h"
+#include "mqtt/state/queue/block.h"
+#include "mqtt/state/queue/codec.h"
+#include "mqtt/state/queue/queue.h"
 
 namespace skald::salvage {
 namespace {

@@ -3,13 +3,13 @@
 #include <map>
 
 #include "mqtt/access/records/command.h"
-#include "mqtt/dist/keys.h"
-#include "mqtt/inbox/keys.h"
-#include "mqtt/inbox/record.h"
 #include "mqtt/node/start_clock.h"
 #include "mqtt/salvage/holes.h"
 #include "mqtt/salvage/salvaged_store.h"
-#include "mqtt/stream/journal.h"
+#include "mqtt/state/dist/keys.h"
+#include "mqtt/state/inbox/keys.h"
+#include "mqtt/state/inbox/record.h"
+#include "mqtt/state/stream/journal.h"
 
 namespace skald::salvage {
 namespace {

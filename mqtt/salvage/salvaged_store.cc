@@ -1,11 +1,11 @@
 #include "mqtt/salvage/salvaged_store.h"
 
-#include "mqtt/inbox/keys.h"
-#include "mqtt/inbox/machine.h"
-#include "mqtt/inbox/record.h"
-#include "mqtt/retain/codec.h"
+#include "mqtt/state/inbox/keys.h"
+#include "mqtt/state/inbox/machine.h"
+#include "mqtt/state/inbox/record.h"
+#include "mqtt/state/retain/codec.h"
+#include "mqtt/state/stream/records.h"
 #include "mqtt/stores/dist_machine.h"
-#include "mqtt/stream/records.h"
 
 namespace skald::salvage {
 namespace {

@@ -10,7 +10,7 @@
 
 #include <cstdint>
 
-#include "mqtt/inbox/types.h"
+#include "mqtt/state/inbox/types.h"
 
 namespace skald::session {
 

@@ -19,7 +19,7 @@ namespace skald::session {
 /// Where the messages to one client come from. They take turns (send_scheduler.h).
 enum class Source : std::uint8_t {
   own,     ///< the session's queue, in memory or in its inbox
-  direct,  ///< direct messages to a transient session (mqtt/inbox/receipt.h)
+  direct,  ///< direct messages to a transient session (mqtt/state/inbox/receipt.h)
   groups,
   streams,
   /// For new subscriptions. They have a place in the session's queue, and use its slots.

@@ -10,7 +10,6 @@
 #include "config/problems/symptoms.h"
 #include "mqtt/access/auth/decision.h"
 #include "mqtt/access/tenant/budget.h"
-#include "mqtt/drops.h"
 #include "mqtt/protocol/codec/decoder.h"
 #include "mqtt/protocol/codec/packets.h"
 #include "mqtt/protocol/publication.h"
@@ -18,6 +17,7 @@
 #include "mqtt/session/limits.h"
 #include "mqtt/session/most_affected.h"
 #include "mqtt/session/output.h"
+#include "mqtt/state/drops.h"
 
 namespace skald::trace {
 class Tracer;

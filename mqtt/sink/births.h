@@ -14,10 +14,10 @@
 #include <string>
 #include <vector>
 
-#include "mqtt/queue/types.h"
 #include "mqtt/sink/message.h"
 #include "mqtt/sink/metric_names.h"
 #include "mqtt/sink/sparkplug_topic.h"
+#include "mqtt/state/queue/types.h"
 
 namespace skald::sink {
 

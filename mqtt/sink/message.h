@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
-#include "mqtt/queue/envelope.h"
 #include "mqtt/sink/properties.h"
+#include "mqtt/state/queue/envelope.h"
 
 namespace skald::sink {
 

@@ -9,7 +9,7 @@
 #include "mqtt/access/auth/json.h"
 #include "mqtt/protocol/codec/types.h"
 #include "mqtt/protocol/codec/utf8.h"
-#include "mqtt/queue/dead_letter.h"
+#include "mqtt/state/queue/dead_letter.h"
 
 namespace skald::sink {
 namespace {

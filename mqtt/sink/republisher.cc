@@ -7,7 +7,7 @@
 #include "mqtt/access/auth/authority.h"
 #include "mqtt/protocol/codec/limits.h"
 #include "mqtt/protocol/codec/reasons.h"
-#include "mqtt/queue/dead_letter.h"
+#include "mqtt/state/queue/dead_letter.h"
 
 namespace skald::sink {
 

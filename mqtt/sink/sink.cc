@@ -6,7 +6,7 @@
 #include "mqtt/access/auth/authority.h"
 #include "mqtt/protocol/codec/reasons.h"
 #include "mqtt/protocol/codec/utf8.h"
-#include "mqtt/queue/names.h"
+#include "mqtt/state/queue/names.h"
 
 namespace skald::sink {
 

@@ -1,7 +1,7 @@
 #include "mqtt/sink/stored_births.h"
 
-#include "mqtt/queue/codec.h"
-#include "mqtt/queue/sink_state.h"
+#include "mqtt/state/queue/codec.h"
+#include "mqtt/state/queue/sink_state.h"
 
 namespace skald::sink {
 namespace {

@@ -14,8 +14,8 @@
 #include <cstdint>
 #include <variant>
 
-#include "mqtt/inbox/keys.h"
-#include "mqtt/queue/machine.h"
+#include "mqtt/state/inbox/keys.h"
+#include "mqtt/state/queue/machine.h"
 
 namespace skald::stores {
 

@@ -7,12 +7,12 @@
 #include "config/base/utf8.h"
 #include "config/filters.h"
 #include "config/keys.h"
-#include "mqtt/inbox/codec.h"
 #include "mqtt/protocol/topic/topic.h"
+#include "mqtt/state/inbox/codec.h"
+#include "mqtt/state/stream/journal.h"
 #include "mqtt/stores/erasure_match.h"
 #include "mqtt/stores/inbox_peers.h"
 #include "mqtt/stores/retain_service.h"
-#include "mqtt/stream/journal.h"
 
 namespace skald::stores {
 

@@ -13,8 +13,8 @@
 #include <string>
 #include <vector>
 
-#include "mqtt/inbox/types.h"
-#include "mqtt/retain/types.h"
+#include "mqtt/state/inbox/types.h"
+#include "mqtt/state/retain/types.h"
 
 namespace skald::stores {
 

@@ -10,7 +10,7 @@
 #include "mqtt/access/auth/stored_user.h"
 #include "mqtt/access/records/notes.h"
 #include "mqtt/access/tenant/share.h"
-#include "mqtt/cleanup_guards.h"
+#include "mqtt/state/cleanup_guards.h"
 #include "mqtt/stores/dist_machine.h"
 
 namespace skald::stores {

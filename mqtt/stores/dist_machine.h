@@ -1,11 +1,11 @@
-// The state machine of the dist range: routes (mqtt/dist/) and operators' records (mqtt/access/records/).
+// The state machine of the dist range: routes (mqtt/state/dist/) and operators' records (mqtt/access/records/).
 //
 // The first bytes of a command or key tell whether it concerns routes or records. The dist range is
 // never split.
 #pragma once
 
 #include "mqtt/access/records/state.h"
-#include "mqtt/dist/codec.h"
+#include "mqtt/state/dist/codec.h"
 
 namespace skald::stores {
 

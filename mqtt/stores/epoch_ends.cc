@@ -1,8 +1,8 @@
 #include "mqtt/stores/epoch_ends.h"
 
 #include "mqtt/broker/loop/guards.h"
-#include "mqtt/dist/codec.h"
-#include "mqtt/inbox/codec.h"
+#include "mqtt/state/dist/codec.h"
+#include "mqtt/state/inbox/codec.h"
 
 namespace skald::stores {
 

@@ -11,11 +11,11 @@
 
 #include "config/base/json_writer.h"
 #include "config/filters.h"
-#include "mqtt/inbox/deletion.h"
 #include "mqtt/protocol/topic/delayed.h"
 #include "mqtt/protocol/topic/reserved.h"
-#include "mqtt/queue/envelope.h"
-#include "mqtt/queue/names.h"
+#include "mqtt/state/inbox/deletion.h"
+#include "mqtt/state/queue/envelope.h"
+#include "mqtt/state/queue/names.h"
 
 namespace skald::stores {
 

@@ -6,13 +6,13 @@
 #include "kv/timing.h"
 #include "mqtt/access/auth/confinement.h"
 #include "mqtt/access/auth/filters.h"
-#include "mqtt/inbox/codec.h"
-#include "mqtt/journal/entry.h"
 #include "mqtt/protocol/publication_codec.h"
+#include "mqtt/state/inbox/codec.h"
+#include "mqtt/state/journal/entry.h"
+#include "mqtt/state/stream/journal.h"
+#include "mqtt/state/stream/read.h"
 #include "mqtt/stores/erasure_match.h"
 #include "mqtt/stores/inbox_replica.h"
-#include "mqtt/stream/journal.h"
-#include "mqtt/stream/read.h"
 
 namespace skald::stores {
 

@@ -7,7 +7,7 @@
 
 #include <functional>
 
-#include "mqtt/inbox/deletion.h"
+#include "mqtt/state/inbox/deletion.h"
 
 namespace skald::stores {
 

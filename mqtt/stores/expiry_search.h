@@ -11,7 +11,7 @@
 
 #include "kv/timing.h"
 #include "mqtt/access/tenant/changes.h"
-#include "mqtt/inbox/state_machine.h"
+#include "mqtt/state/inbox/state_machine.h"
 
 namespace skald::stores {
 

@@ -5,8 +5,8 @@
 
 #include "config/problems/kinds.h"
 #include "mqtt/broker/loop/guards.h"
-#include "mqtt/inbox/keys.h"
-#include "mqtt/queue/names.h"
+#include "mqtt/state/inbox/keys.h"
+#include "mqtt/state/queue/names.h"
 #include "mqtt/wire/delivery_channel.h"
 
 namespace skald::stores {

@@ -2,7 +2,7 @@
 // reads their queues, and hands messages to their connections.
 //
 // A session and its range may be on different nodes. The stores of the two nodes then exchange
-// messages (mqtt/inbox/peer_messages.h); this class implements both sides.
+// messages (mqtt/state/inbox/peer_messages.h); this class implements both sides.
 //
 // InboxService owns this object. Answers are written to the service's Ready, and messages for
 // connections to the service's InboxReplica::Out.
@@ -18,7 +18,7 @@
 
 #include "config/problems/symptoms.h"
 #include "mqtt/broker/interface/messages.h"
-#include "mqtt/inbox/peer_messages.h"
+#include "mqtt/state/inbox/peer_messages.h"
 #include "mqtt/stores/erasure_search.h"
 #include "mqtt/stores/inbox_replica.h"
 #include "mqtt/stores/stream_reads.h"

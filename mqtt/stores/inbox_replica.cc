@@ -5,13 +5,13 @@
 #include "config/base/assert.h"
 #include "kv/timing.h"
 #include "mqtt/broker/loop/guards.h"
-#include "mqtt/cleanup_guards.h"
-#include "mqtt/inbox/codec.h"
-#include "mqtt/inbox/keys.h"
-#include "mqtt/inbox/record.h"
 #include "mqtt/protocol/topic/topic.h"
-#include "mqtt/queue/guards.h"
-#include "mqtt/stream/read.h"
+#include "mqtt/state/cleanup_guards.h"
+#include "mqtt/state/inbox/codec.h"
+#include "mqtt/state/inbox/keys.h"
+#include "mqtt/state/inbox/record.h"
+#include "mqtt/state/queue/guards.h"
+#include "mqtt/state/stream/read.h"
 
 namespace skald::stores {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "config/base/hex.h"
-#include "mqtt/inbox/keys.h"
+#include "mqtt/state/inbox/keys.h"
 
 namespace skald::stores {
 
@@ -73,7 +73,7 @@ void InboxService::add_to(host::Announcement& announcement) {
 }
 
 /// Tells InMemorySessions which client ids have a stored session. These clients must get their
-/// session from the inbox range instead of a new in-memory one (mqtt/inbox/in_memory_sessions.h).
+/// session from the inbox range instead of a new in-memory one (mqtt/state/inbox/in_memory_sessions.h).
 void InboxService::on_started() {
   if (!store().options().alone) return;
   for (const auto& [id, range] : store().host()->ranges()) {

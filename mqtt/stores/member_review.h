@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "mqtt/inbox/types.h"
-#include "mqtt/queue/machine.h"
+#include "mqtt/state/inbox/types.h"
+#include "mqtt/state/queue/machine.h"
 #include "mqtt/stores/node.h"
 
 namespace skald::stores {

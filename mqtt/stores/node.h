@@ -18,8 +18,8 @@
 #include "mqtt/access/tenant/changes.h"
 #include "mqtt/access/tenant/storage_budgets.h"
 #include "mqtt/dispatch/receivers.h"
-#include "mqtt/inbox/in_memory_sessions.h"
-#include "mqtt/retain/snapshot.h"
+#include "mqtt/state/inbox/in_memory_sessions.h"
+#include "mqtt/state/retain/snapshot.h"
 
 namespace skald::auth {
 class Directory;

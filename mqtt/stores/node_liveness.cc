@@ -4,7 +4,7 @@
 
 #include "kv/timing.h"
 #include "mqtt/broker/loop/guards.h"
-#include "mqtt/dist/codec.h"
+#include "mqtt/state/dist/codec.h"
 
 namespace skald::stores {
 

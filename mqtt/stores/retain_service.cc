@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "mqtt/retain/record.h"
+#include "mqtt/state/retain/record.h"
 #include "mqtt/stores/charges.h"
 
 namespace skald::stores {

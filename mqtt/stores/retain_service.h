@@ -4,7 +4,7 @@
 
 #include <memory>
 
-#include "mqtt/retain/codec.h"
+#include "mqtt/state/retain/codec.h"
 #include "mqtt/stores/service.h"
 
 namespace skald::stores {

@@ -8,7 +8,7 @@
 #include "kv/timing.h"
 #include "mqtt/access/records/notes.h"
 #include "mqtt/broker/loop/guards.h"
-#include "mqtt/inbox/keys.h"
+#include "mqtt/state/inbox/keys.h"
 #include "mqtt/stores/dist_service.h"
 #include "mqtt/stores/inbox_service.h"
 #include "mqtt/stores/retain_service.h"

@@ -16,7 +16,7 @@
 #include "config/base/random.h"
 #include "config/base/store_kind.h"
 #include "kv/host/store.h"
-#include "mqtt/drops.h"
+#include "mqtt/state/drops.h"
 #include "mqtt/stores/epoch_ends.h"
 #include "mqtt/stores/node.h"
 #include "mqtt/stores/range_levels.h"

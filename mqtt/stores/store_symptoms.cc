@@ -8,10 +8,10 @@
 #include "config/sinks.h"
 #include "mqtt/access/tenant/outlook.h"
 #include "mqtt/protocol/publication_codec.h"
-#include "mqtt/queue/cost.h"
-#include "mqtt/queue/envelope.h"
+#include "mqtt/state/queue/cost.h"
+#include "mqtt/state/queue/envelope.h"
+#include "mqtt/state/stream/quota.h"
 #include "mqtt/stores/inbox_peers.h"
-#include "mqtt/stream/quota.h"
 
 namespace skald::stores {
 namespace {

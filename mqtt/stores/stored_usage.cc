@@ -3,8 +3,8 @@
 #include <utility>
 
 #include "mqtt/access/tenant/budget_guards.h"
-#include "mqtt/inbox/keys.h"
-#include "mqtt/queue/cost.h"
+#include "mqtt/state/inbox/keys.h"
+#include "mqtt/state/queue/cost.h"
 
 namespace skald::stores {
 

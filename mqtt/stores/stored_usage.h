@@ -9,7 +9,7 @@
 #include <map>
 #include <string>
 
-#include "mqtt/inbox/state_machine.h"
+#include "mqtt/state/inbox/state_machine.h"
 #include "mqtt/stores/service.h"
 
 namespace skald::stores {

@@ -3,9 +3,9 @@
 #include <utility>
 
 #include "kv/timing.h"
-#include "mqtt/inbox/keys.h"
-#include "mqtt/stream/guards.h"
-#include "mqtt/stream/read.h"
+#include "mqtt/state/inbox/keys.h"
+#include "mqtt/state/stream/guards.h"
+#include "mqtt/state/stream/read.h"
 
 namespace skald::stores {
 

@@ -12,9 +12,9 @@
 #include <optional>
 #include <string>
 
-#include "mqtt/inbox/peer_messages.h"
+#include "mqtt/state/inbox/peer_messages.h"
+#include "mqtt/state/stream/outlines.h"
 #include "mqtt/stores/inbox_replica.h"
-#include "mqtt/stream/outlines.h"
 
 namespace skald::stores {
 

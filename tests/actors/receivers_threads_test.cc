@@ -11,7 +11,7 @@
 #include "actors/state/shared_receivers.h"
 #include "config/base/random.h"
 #include "mqtt/dispatch/dispatch.h"
-#include "mqtt/dist/keys.h"
+#include "mqtt/state/dist/keys.h"
 #include "tests/mqtt/session/peer.h"
 
 namespace skald::actors {

@@ -5,13 +5,13 @@
 #include <cstdint>
 
 #include "config/base/release.h"
-#include "mqtt/dist/codec.h"
-#include "mqtt/inbox/codec.h"
-#include "mqtt/inbox/peer_messages.h"
-#include "mqtt/queue/claim_buffer.h"
-#include "mqtt/queue/dead_letter.h"
+#include "mqtt/state/dist/codec.h"
+#include "mqtt/state/inbox/codec.h"
+#include "mqtt/state/inbox/peer_messages.h"
+#include "mqtt/state/queue/claim_buffer.h"
+#include "mqtt/state/queue/dead_letter.h"
 #include "tests/fuzz/fault.h"
-#include "tests/mqtt/queue/replica.h"
+#include "tests/mqtt/state/queue/replica.h"
 
 namespace skald::queue {
 namespace {

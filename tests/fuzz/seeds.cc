@@ -7,13 +7,13 @@
 
 #include "config/base/random.h"
 #include "config/base/release.h"
-#include "mqtt/dist/codec.h"
-#include "mqtt/inbox/codec.h"
-#include "mqtt/inbox/peer_messages.h"
-#include "mqtt/queue/dead_letter.h"
-#include "mqtt/stream/records.h"
+#include "mqtt/state/dist/codec.h"
+#include "mqtt/state/inbox/codec.h"
+#include "mqtt/state/inbox/peer_messages.h"
+#include "mqtt/state/queue/dead_letter.h"
+#include "mqtt/state/stream/records.h"
 #include "tests/mqtt/protocol/codec/golden.h"
-#include "tests/mqtt/queue/examples.h"
+#include "tests/mqtt/state/queue/examples.h"
 
 namespace skald::fuzz {
 namespace {

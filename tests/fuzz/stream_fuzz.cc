@@ -3,10 +3,10 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "mqtt/stream/cursor.h"
-#include "mqtt/stream/start.h"
+#include "mqtt/state/stream/cursor.h"
+#include "mqtt/state/stream/start.h"
 #include "tests/fuzz/fault.h"
-#include "tests/mqtt/stream/replica.h"
+#include "tests/mqtt/state/stream/replica.h"
 
 namespace skald::stream {
 namespace {

@@ -5,9 +5,9 @@
 #include <map>
 #include <set>
 
-#include "mqtt/inbox/types.h"
-#include "mqtt/queue/codec.h"
-#include "mqtt/queue/records.h"
+#include "mqtt/state/inbox/types.h"
+#include "mqtt/state/queue/codec.h"
+#include "mqtt/state/queue/records.h"
 
 namespace skald::pinned_bytes_test {
 

@@ -3,7 +3,7 @@
     tools/chaos --plant list
     tools/chaos --plant all --minutes 2       each until it is found, at most five times 2 minutes
 
-Guards are numbers of the files guards.h in kv/ and mqtt/, and of mqtt/process_guards.h.
+Guards are numbers of the files guards.h in kv/ and mqtt/, and of mqtt/state/process_guards.h.
 """
 
 import copy

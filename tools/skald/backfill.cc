@@ -5,7 +5,7 @@
 
 #include "config/keys.h"
 #include "mqtt/admin/operations/json.h"
-#include "mqtt/stream/start.h"
+#include "mqtt/state/stream/start.h"
 #include "tools/skald/interrupts.h"
 #include "tools/skald/progress_bar.h"
 #include "tools/skald/set_up.h"

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "mqtt/admin/operations/question.h"
-#include "mqtt/journal/entry.h"
+#include "mqtt/state/journal/entry.h"
 
 namespace skald::admin {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "config/keys.h"
-#include "mqtt/stream/start.h"
+#include "mqtt/state/stream/start.h"
 
 namespace skald::admin {
 

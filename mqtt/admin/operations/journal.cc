@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "mqtt/admin/operations/views.h"
-#include "mqtt/journal/entry.h"
+#include "mqtt/state/journal/entry.h"
 
 namespace skald::admin {
 

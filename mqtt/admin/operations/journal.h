@@ -7,7 +7,7 @@
 
 #include "mqtt/admin/operations/cluster_status.h"
 #include "mqtt/admin/operations/operation.h"
-#include "mqtt/journal/entry.h"
+#include "mqtt/state/journal/entry.h"
 
 namespace skald::admin {
 

@@ -6,8 +6,8 @@
 #include "mqtt/access/auth/base64.h"
 #include "mqtt/admin/operations/units.h"
 #include "mqtt/admin/operations/views.h"
-#include "mqtt/inbox/receipt.h"
 #include "mqtt/protocol/codec/utf8.h"
+#include "mqtt/state/inbox/receipt.h"
 
 namespace skald::admin {
 

@@ -14,7 +14,7 @@
 #include "mqtt/admin/operations/views.h"
 #include "mqtt/protocol/topic/streams.h"
 #include "mqtt/sink/properties.h"
-#include "mqtt/stream/start.h"
+#include "mqtt/state/stream/start.h"
 
 namespace skald::admin {
 

@@ -10,7 +10,7 @@
 #include "mqtt/admin/operations/cluster_status.h"
 #include "mqtt/admin/operations/message.h"
 #include "mqtt/admin/operations/operation.h"
-#include "mqtt/stream/types.h"
+#include "mqtt/state/stream/types.h"
 
 namespace skald::admin {
 

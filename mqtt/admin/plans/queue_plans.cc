@@ -4,7 +4,7 @@
 #include "mqtt/admin/operations/trial.h"
 #include "mqtt/admin/plans/plans.h"
 #include "mqtt/admin/set_up_commands.h"
-#include "mqtt/queue/names.h"
+#include "mqtt/state/queue/names.h"
 
 namespace skald::admin {
 namespace {

@@ -15,9 +15,9 @@
 #include "mqtt/dispatch/chooser.h"
 #include "mqtt/protocol/publication_codec.h"
 #include "mqtt/protocol/topic/delayed.h"
-#include "mqtt/queue/dead_letter.h"
-#include "mqtt/queue/envelope.h"
-#include "mqtt/queue/names.h"
+#include "mqtt/state/queue/dead_letter.h"
+#include "mqtt/state/queue/envelope.h"
+#include "mqtt/state/queue/names.h"
 #include "mqtt/stores/inbox_replica.h"
 
 namespace skald::admin {

@@ -9,7 +9,7 @@
 
 namespace skald::admin {
 
-/// Searches by hash bytes (mqtt/inbox/keys.h), because no split divides one. A position is such a
+/// Searches by hash bytes (mqtt/state/inbox/keys.h), because no split divides one. A position is such a
 /// byte, and the position within it.
 inline Part list_receipts(stores::Service& service, const ListReceipts& question,
                           const std::string& resume) {

@@ -9,7 +9,7 @@
 #include "mqtt/admin/known_tenants.h"
 #include "mqtt/admin/operations/erasure.h"
 #include "mqtt/admin/operations/maintenance.h"
-#include "mqtt/inbox/keys.h"
+#include "mqtt/state/inbox/keys.h"
 #include "mqtt/stores/cleanups.h"
 #include "mqtt/stores/inbox_replica.h"
 

@@ -15,7 +15,7 @@
 #include "mqtt/admin/store/store_commands.h"
 #include "mqtt/admin/store/stream_queries.h"
 #include "mqtt/admin/trial/trial_part.h"
-#include "mqtt/inbox/keys.h"
+#include "mqtt/state/inbox/keys.h"
 #include "mqtt/stores/dist_service.h"
 #include "mqtt/stores/inbox_peers.h"
 #include "mqtt/stores/inbox_replica.h"

@@ -19,9 +19,9 @@
 #include "mqtt/broker/loop/loop_client.h"
 #include "mqtt/broker/loop/timing_wheel.h"
 #include "mqtt/dispatch/pause.h"
-#include "mqtt/inbox/types.h"
 #include "mqtt/session/answer_watch.h"
 #include "mqtt/session/stall_watch.h"
+#include "mqtt/state/inbox/types.h"
 
 namespace skald::broker {
 
@@ -167,7 +167,7 @@ class Connection : public LoopClient, public TimingWheel::Timer {
   bool has_named_status = false;
   bool has_lost_tenant = false;  // the tenant was deleted, and its name may have a new owner
   // The number of times that this client id was taken over in quick succession
-  // (mqtt/inbox/takeover_loop.h).
+  // (mqtt/state/inbox/takeover_loop.h).
   std::uint16_t takeovers = 0;
   std::uint32_t rivals = 0;       // inbox::Rivals::digests
   std::uint32_t subscribing = 0;  // the number of unanswered SUBSCRIBEs

@@ -3,9 +3,9 @@
 // The broker's SessionHost implements it, and outlives its connections.
 #pragma once
 
-#include "mqtt/inbox/session.h"
 #include "mqtt/protocol/codec/types.h"
 #include "mqtt/protocol/publication.h"
+#include "mqtt/state/inbox/session.h"
 
 namespace skald::broker {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "mqtt/broker/connections/connection.h"
-#include "mqtt/inbox/takeover_loop.h"
+#include "mqtt/state/inbox/takeover_loop.h"
 
 namespace skald::broker {
 

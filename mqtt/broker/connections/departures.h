@@ -13,7 +13,7 @@
 #include "mqtt/broker/loop/guards.h"
 #include "mqtt/broker/loop/inbox_calls.h"
 #include "mqtt/broker/loop/loop_state.h"
-#include "mqtt/inbox/detach_sequencer.h"
+#include "mqtt/state/inbox/detach_sequencer.h"
 
 namespace skald::broker {
 

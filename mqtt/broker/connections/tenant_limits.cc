@@ -9,8 +9,8 @@
 #include "mqtt/access/tenant/budget_guards.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/protocol/topic/topic.h"
-#include "mqtt/queue/types.h"
 #include "mqtt/session/configured_limits.h"
+#include "mqtt/state/queue/types.h"
 
 namespace skald::broker {
 

@@ -6,7 +6,7 @@
 #include "config/problems/kinds.h"
 #include "config/sinks.h"
 #include "mqtt/protocol/topic/delayed.h"
-#include "mqtt/queue/names.h"
+#include "mqtt/state/queue/names.h"
 
 namespace skald::broker {
 

@@ -5,9 +5,9 @@
 #include "config/base/random.h"
 #include "config/keys.h"
 #include "mqtt/broker/direct/direct_messages.h"
-#include "mqtt/inbox/codec.h"
-#include "mqtt/inbox/keys.h"
-#include "mqtt/inbox/receipt_table.h"
+#include "mqtt/state/inbox/codec.h"
+#include "mqtt/state/inbox/keys.h"
+#include "mqtt/state/inbox/receipt_table.h"
 
 namespace skald::broker {
 

@@ -1,4 +1,4 @@
-// Sends direct messages (mqtt/inbox/receipt.h) for operators, reads their receipts, and cancels
+// Sends direct messages (mqtt/state/inbox/receipt.h) for operators, reads their receipts, and cancels
 // them.
 //
 // A part of the loop's broker. A caller that waits asks the range again and again: at once for the

@@ -21,12 +21,12 @@
 #include "mqtt/access/auth/service_rights.h"
 #include "mqtt/access/auth/token.h"
 #include "mqtt/dispatch/node_routes.h"
-#include "mqtt/dist/types.h"
-#include "mqtt/inbox/peer_messages.h"
-#include "mqtt/inbox/session.h"
-#include "mqtt/inbox/types.h"
 #include "mqtt/protocol/publication.h"
-#include "mqtt/retain/entry.h"
+#include "mqtt/state/dist/types.h"
+#include "mqtt/state/inbox/peer_messages.h"
+#include "mqtt/state/inbox/session.h"
+#include "mqtt/state/inbox/types.h"
+#include "mqtt/state/retain/entry.h"
 
 namespace skald::broker {
 
@@ -175,7 +175,7 @@ struct Evicted {
   inbox::Owner owner;
   std::string address;  // peer address of the closed connection; empty: unknown
   // The number of times that the session was taken over in quick succession, including this time
-  // (mqtt/inbox/takeover_loop.h).
+  // (mqtt/state/inbox/takeover_loop.h).
   std::uint16_t takeovers = 0;
   std::uint32_t rivals = 0;  // inbox::Rivals::digests of the closed connection
 };

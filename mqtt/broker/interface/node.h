@@ -25,10 +25,10 @@
 #include "mqtt/broker/monitoring/client_log.h"
 #include "mqtt/dispatch/inbox_delivery.h"
 #include "mqtt/dispatch/receivers.h"
-#include "mqtt/inbox/in_memory_sessions.h"
-#include "mqtt/inbox/types.h"
-#include "mqtt/retain/state_machine.h"
 #include "mqtt/session/stuck_messages.h"
+#include "mqtt/state/inbox/in_memory_sessions.h"
+#include "mqtt/state/inbox/types.h"
+#include "mqtt/state/retain/state_machine.h"
 #include "mqtt/wire/delivery_channel.h"
 
 namespace skald::setup {

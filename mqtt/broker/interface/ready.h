@@ -15,8 +15,8 @@
 #include "mqtt/broker/interface/messages.h"
 #include "mqtt/dispatch/back_pressure.h"
 #include "mqtt/dispatch/dispatch.h"
-#include "mqtt/inbox/types.h"
 #include "mqtt/protocol/publication.h"
+#include "mqtt/state/inbox/types.h"
 #include "mqtt/wire/delivery_channel.h"
 
 namespace skald::setup {

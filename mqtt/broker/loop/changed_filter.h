@@ -2,7 +2,7 @@
 #pragma once
 
 #include "mqtt/dispatch/dispatch.h"
-#include "mqtt/queue/names.h"
+#include "mqtt/state/queue/names.h"
 
 namespace skald::broker {
 

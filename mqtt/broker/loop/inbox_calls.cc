@@ -1,6 +1,6 @@
 #include "mqtt/broker/loop/inbox_calls.h"
 
-#include "mqtt/inbox/keys.h"
+#include "mqtt/state/inbox/keys.h"
 
 namespace skald::broker {
 

@@ -16,7 +16,7 @@
 #include "config/base/slots.h"
 #include "mqtt/broker/loop/loop_state.h"
 #include "mqtt/broker/loop/persistent_session.h"
-#include "mqtt/inbox/client.h"
+#include "mqtt/state/inbox/client.h"
 
 namespace skald::broker {
 
@@ -102,7 +102,7 @@ class InboxCalls {
     return client_.pass(publication, std::move(target));
   }
   /// True if part of this insert is delayed because connected subscribers are behind
-  /// (mqtt/inbox/insert_throttle.h).
+  /// (mqtt/state/inbox/insert_throttle.h).
   bool is_held(std::uint64_t token) const { return client_.is_held(token); }
   /// Requests a later call of tick_throttle(), which sends the delayed inserts.
   void watch_throttle() { loop_.ready.watch_throttle = true; }

@@ -14,7 +14,7 @@
 #include "mqtt/broker/loop/changed_filter.h"
 #include "mqtt/protocol/topic/sorted_filters.h"
 #include "mqtt/protocol/topic/streams.h"
-#include "mqtt/queue/names.h"
+#include "mqtt/state/queue/names.h"
 #include "mqtt/trace/event.h"
 
 namespace skald::broker {

@@ -15,9 +15,9 @@
 #include <utility>
 #include <vector>
 
-#include "mqtt/inbox/types.h"
 #include "mqtt/session/session.h"
 #include "mqtt/session/stuck_messages.h"
+#include "mqtt/state/inbox/types.h"
 
 namespace skald::broker {
 

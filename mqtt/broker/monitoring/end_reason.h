@@ -1,8 +1,8 @@
 // Translates the end of a session into the reason that presence events and stories show.
 #pragma once
 
-#include "mqtt/inbox/types.h"
 #include "mqtt/session/session.h"
+#include "mqtt/state/inbox/types.h"
 
 namespace skald::broker {
 

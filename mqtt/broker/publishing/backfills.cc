@@ -7,9 +7,9 @@
 #include "config/keys.h"
 #include "config/sinks.h"
 #include "mqtt/access/auth/filters.h"
-#include "mqtt/queue/block.h"
 #include "mqtt/sink/sparkplug_topic.h"
-#include "mqtt/stream/start.h"
+#include "mqtt/state/queue/block.h"
+#include "mqtt/state/stream/start.h"
 
 namespace skald::broker {
 

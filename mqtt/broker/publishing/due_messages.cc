@@ -5,10 +5,10 @@
 #include "mqtt/access/auth/bans.h"
 #include "mqtt/access/auth/stored_user.h"
 #include "mqtt/protocol/topic/delayed.h"
-#include "mqtt/queue/envelope.h"
-#include "mqtt/queue/guards.h"
-#include "mqtt/queue/names.h"
-#include "mqtt/queue/retries.h"
+#include "mqtt/state/queue/envelope.h"
+#include "mqtt/state/queue/guards.h"
+#include "mqtt/state/queue/names.h"
+#include "mqtt/state/queue/retries.h"
 
 namespace skald::broker {
 namespace {

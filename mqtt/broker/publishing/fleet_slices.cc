@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "mqtt/inbox/keys.h"
+#include "mqtt/state/inbox/keys.h"
 
 namespace skald::broker {
 

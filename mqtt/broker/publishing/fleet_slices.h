@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "mqtt/dist/route_snapshot.h"
+#include "mqtt/state/dist/route_snapshot.h"
 
 namespace skald::broker {
 

@@ -7,8 +7,8 @@
 #include "config/problems/kinds.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/loop/guards.h"
-#include "mqtt/retain/codec.h"
-#include "mqtt/retain/record.h"
+#include "mqtt/state/retain/codec.h"
+#include "mqtt/state/retain/record.h"
 
 namespace skald::broker {
 

@@ -77,7 +77,7 @@ void InboxInserts::send(const Outgoing& outgoing) {
     return begin_fleet(std::move(message), outgoing.publisher);
   if (!fleets_.empty() && put_behind_fleet(message)) return;
   // If the insert is delayed because connected subscribers are behind
-  // (mqtt/inbox/insert_throttle.h), stop reading its publisher, too.
+  // (mqtt/state/inbox/insert_throttle.h), stop reading its publisher, too.
   if (parts_.inbox.is_held(insert(message)) && outgoing.publisher != nullptr)
     parts_.open.pause_publisher(outgoing.id, *outgoing.publisher,
                                 dispatch::PauseReason::inbox_behind);

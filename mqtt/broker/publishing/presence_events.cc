@@ -1,7 +1,7 @@
 #include "mqtt/broker/publishing/presence_events.h"
 
 #include "mqtt/broker/sessions/presence_messages.h"
-#include "mqtt/presence_guards.h"
+#include "mqtt/state/presence_guards.h"
 
 namespace skald::broker {
 

@@ -15,7 +15,7 @@
 #include "mqtt/broker/room/demand.h"
 #include "mqtt/dispatch/match_cache.h"
 #include "mqtt/protocol/codec/types.h"
-#include "mqtt/queue/envelope.h"
+#include "mqtt/state/queue/envelope.h"
 
 namespace skald::broker {
 

@@ -5,7 +5,7 @@
 
 #include "mqtt/access/tenant/budget_guards.h"
 #include "mqtt/dispatch/stored_receivers.h"
-#include "mqtt/inbox/keys.h"
+#include "mqtt/state/inbox/keys.h"
 
 namespace skald::broker {
 

@@ -10,9 +10,9 @@
 #include "mqtt/dispatch/stored_receivers.h"
 #include "mqtt/protocol/topic/delayed.h"
 #include "mqtt/protocol/topic/topic.h"
-#include "mqtt/queue/block.h"
-#include "mqtt/queue/due_order.h"
-#include "mqtt/queue/guards.h"
+#include "mqtt/state/queue/block.h"
+#include "mqtt/state/queue/due_order.h"
+#include "mqtt/state/queue/guards.h"
 
 namespace skald::broker {
 

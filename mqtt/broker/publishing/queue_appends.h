@@ -22,8 +22,8 @@
 #include "mqtt/broker/publishing/open_publishes.h"
 #include "mqtt/broker/publishing/receiver_kind.h"
 #include "mqtt/broker/publishing/stored_limits.h"
-#include "mqtt/queue/dead_letter.h"
-#include "mqtt/queue/envelope.h"
+#include "mqtt/state/queue/dead_letter.h"
+#include "mqtt/state/queue/envelope.h"
 
 namespace skald::broker {
 

@@ -1,12 +1,12 @@
 #include "mqtt/broker/publishing/queue_intents.h"
 
-#include "mqtt/inbox/keys.h"
-#include "mqtt/inbox/session.h"
 #include "mqtt/protocol/publication_codec.h"
 #include "mqtt/protocol/topic/delayed.h"
-#include "mqtt/queue/block.h"
-#include "mqtt/queue/dead_letter.h"
-#include "mqtt/queue/names.h"
+#include "mqtt/state/inbox/keys.h"
+#include "mqtt/state/inbox/session.h"
+#include "mqtt/state/queue/block.h"
+#include "mqtt/state/queue/dead_letter.h"
+#include "mqtt/state/queue/names.h"
 
 namespace skald::broker {
 

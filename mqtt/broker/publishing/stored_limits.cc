@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "mqtt/inbox/record.h"
+#include "mqtt/state/inbox/record.h"
 
 namespace skald::broker {
 

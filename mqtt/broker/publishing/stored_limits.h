@@ -17,7 +17,7 @@
 #include "config/options.h"
 #include "mqtt/broker/loop/loop_state.h"
 #include "mqtt/protocol/publication.h"
-#include "mqtt/retain/types.h"
+#include "mqtt/state/retain/types.h"
 
 namespace skald::broker {
 

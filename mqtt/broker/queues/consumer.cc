@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "config/problems/kinds.h"
-#include "mqtt/queue/block.h"
-#include "mqtt/queue/guards.h"
-#include "mqtt/queue/names.h"
+#include "mqtt/state/queue/block.h"
+#include "mqtt/state/queue/guards.h"
+#include "mqtt/state/queue/names.h"
 
 namespace skald::broker {
 

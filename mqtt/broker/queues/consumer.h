@@ -18,7 +18,7 @@
 #include "mqtt/broker/queues/redeliveries.h"
 #include "mqtt/broker/queues/sent_claims.h"
 #include "mqtt/broker/queues/settlement.h"
-#include "mqtt/queue/claim_buffer.h"
+#include "mqtt/state/queue/claim_buffer.h"
 
 namespace skald::broker {
 
@@ -27,7 +27,7 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   /// The state that the consumers of one connection share.
   struct Siblings {
     std::size_t buffered_bytes = 0;
-    /// The consumer that has a suspect to send alone (mqtt/queue/retries.h), or awaits its ack. The
+    /// The consumer that has a suspect to send alone (mqtt/state/queue/retries.h), or awaits its ack. The
     /// others send nothing meanwhile. 0: none.
     std::uint64_t sole_sender = 0;
     /// The jobs that the client has refused in its inbox, until a consumer knows one as its own.

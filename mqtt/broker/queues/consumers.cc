@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "mqtt/broker/connections/connection.h"
-#include "mqtt/queue/guards.h"
-#include "mqtt/queue/names.h"
+#include "mqtt/state/queue/guards.h"
+#include "mqtt/state/queue/names.h"
 
 namespace skald::broker {
 

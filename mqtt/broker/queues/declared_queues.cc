@@ -7,10 +7,10 @@
 #include "config/sinks.h"
 #include "mqtt/access/records/state.h"
 #include "mqtt/bridge/bridge_list.h"
-#include "mqtt/cleanup_guards.h"
-#include "mqtt/queue/names.h"
 #include "mqtt/setup/stored.h"
 #include "mqtt/sink/sink_list.h"
+#include "mqtt/state/cleanup_guards.h"
+#include "mqtt/state/queue/names.h"
 
 namespace skald::broker {
 

@@ -10,9 +10,9 @@
 #include <map>
 #include <optional>
 
-#include "mqtt/inbox/types.h"
-#include "mqtt/queue/block.h"
 #include "mqtt/session/session.h"
+#include "mqtt/state/inbox/types.h"
+#include "mqtt/state/queue/block.h"
 
 namespace skald::broker {
 

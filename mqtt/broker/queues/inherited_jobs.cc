@@ -1,7 +1,7 @@
 #include "mqtt/broker/queues/inherited_jobs.h"
 
-#include "mqtt/queue/block.h"
-#include "mqtt/queue/dead_letter.h"
+#include "mqtt/state/queue/block.h"
+#include "mqtt/state/queue/dead_letter.h"
 
 namespace skald::broker {
 

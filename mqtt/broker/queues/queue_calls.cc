@@ -1,8 +1,8 @@
 #include "mqtt/broker/queues/queue_calls.h"
 
 #include "config/base/assert.h"
-#include "mqtt/queue/codec.h"
-#include "mqtt/queue/names.h"
+#include "mqtt/state/queue/codec.h"
+#include "mqtt/state/queue/names.h"
 
 namespace skald::broker {
 

@@ -9,8 +9,8 @@
 #include <string>
 #include <string_view>
 
-#include "mqtt/queue/dead_letter.h"
-#include "mqtt/queue/types.h"
+#include "mqtt/state/queue/dead_letter.h"
+#include "mqtt/state/queue/types.h"
 
 namespace skald::broker {
 

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "mqtt/queue/types.h"
+#include "mqtt/state/queue/types.h"
 
 namespace skald::broker {
 

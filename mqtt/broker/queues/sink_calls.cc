@@ -1,8 +1,8 @@
 #include "mqtt/broker/queues/sink_calls.h"
 
 #include "mqtt/broker/connections/connection.h"
-#include "mqtt/queue/codec.h"
-#include "mqtt/queue/sink_state.h"
+#include "mqtt/state/queue/codec.h"
+#include "mqtt/state/queue/sink_state.h"
 
 namespace skald::broker {
 namespace {

@@ -1,4 +1,4 @@
-// Passes a sink's requests for its state to its queue (mqtt/queue/sink_state.h). A sink sends them
+// Passes a sink's requests for its state to its queue (mqtt/state/queue/sink_state.h). A sink sends them
 // as publishes, which nobody else gets.
 //
 // A part of the loop's broker. The queue applies a request after the acks that came before it, and

@@ -5,10 +5,10 @@
 #include "config/base/assert.h"
 #include "config/sinks.h"
 #include "mqtt/broker/queues/declared_queues.h"
-#include "mqtt/dist/keys.h"
-#include "mqtt/queue/codec.h"
-#include "mqtt/queue/names.h"
-#include "mqtt/queue/queue.h"
+#include "mqtt/state/dist/keys.h"
+#include "mqtt/state/queue/codec.h"
+#include "mqtt/state/queue/names.h"
+#include "mqtt/state/queue/queue.h"
 
 namespace skald::broker {
 

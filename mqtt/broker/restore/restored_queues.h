@@ -16,8 +16,8 @@
 #include "config/base/release.h"
 #include "config/base/result.h"
 #include "mqtt/broker/restore/restored_streams.h"
-#include "mqtt/inbox/keys.h"
-#include "mqtt/queue/records.h"
+#include "mqtt/state/inbox/keys.h"
+#include "mqtt/state/queue/records.h"
 
 namespace skald::broker {
 

@@ -6,10 +6,10 @@
 
 #include "config/base/coding.h"
 #include "mqtt/broker/subscriptions/sys_topic.h"
-#include "mqtt/dist/keys.h"
-#include "mqtt/inbox/keys.h"
-#include "mqtt/inbox/record.h"
 #include "mqtt/protocol/topic/topic.h"
+#include "mqtt/state/dist/keys.h"
+#include "mqtt/state/inbox/keys.h"
+#include "mqtt/state/inbox/record.h"
 
 namespace skald::broker {
 

@@ -17,7 +17,7 @@
 #include "config/base/result.h"
 #include "kv/range/state_machine.h"
 #include "mqtt/broker/restore/restored_queues.h"
-#include "mqtt/inbox/types.h"
+#include "mqtt/state/inbox/types.h"
 
 namespace skald::broker {
 

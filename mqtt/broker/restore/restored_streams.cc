@@ -4,11 +4,11 @@
 
 #include "config/streams.h"
 #include "mqtt/broker/streams/declared_streams.h"
-#include "mqtt/dist/keys.h"
-#include "mqtt/inbox/record.h"
-#include "mqtt/queue/names.h"
-#include "mqtt/stream/journal.h"
-#include "mqtt/stream/scan.h"
+#include "mqtt/state/dist/keys.h"
+#include "mqtt/state/inbox/record.h"
+#include "mqtt/state/queue/names.h"
+#include "mqtt/state/stream/journal.h"
+#include "mqtt/state/stream/scan.h"
 
 namespace skald::broker {
 

@@ -20,8 +20,8 @@
 #include "config/base/result.h"
 #include "config/options.h"
 #include "mqtt/broker/restore/restored_records.h"
-#include "mqtt/inbox/keys.h"
-#include "mqtt/stream/records.h"
+#include "mqtt/state/inbox/keys.h"
+#include "mqtt/state/stream/records.h"
 
 namespace skald::broker {
 

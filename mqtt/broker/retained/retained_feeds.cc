@@ -8,8 +8,8 @@
 #include "mqtt/broker/loop/guards.h"
 #include "mqtt/protocol/topic/sorted_filters.h"
 #include "mqtt/protocol/topic/topic.h"
-#include "mqtt/queue/envelope.h"
 #include "mqtt/session/stall_watch.h"
+#include "mqtt/state/queue/envelope.h"
 
 namespace skald::broker {
 

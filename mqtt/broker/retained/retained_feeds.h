@@ -22,8 +22,8 @@
 #include "mqtt/broker/loop/loop_state.h"
 #include "mqtt/broker/retained/retained_cache.h"
 #include "mqtt/broker/retained/retained_order.h"
-#include "mqtt/retain/feed.h"
 #include "mqtt/session/session.h"
+#include "mqtt/state/retain/feed.h"
 
 namespace skald::broker {
 

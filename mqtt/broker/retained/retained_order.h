@@ -32,7 +32,7 @@
 #include <vector>
 
 #include "mqtt/protocol/publication.h"
-#include "mqtt/retain/feed.h"
+#include "mqtt/state/retain/feed.h"
 
 namespace skald::broker {
 

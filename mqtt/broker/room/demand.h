@@ -8,7 +8,7 @@
 #include "mqtt/broker/room/refusal.h"
 #include "mqtt/broker/room/reservation.h"
 #include "mqtt/protocol/publication.h"
-#include "mqtt/queue/names.h"
+#include "mqtt/state/queue/names.h"
 
 namespace skald::broker {
 

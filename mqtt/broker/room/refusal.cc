@@ -4,7 +4,7 @@
 
 #include "config/base/utf8.h"
 #include "config/keys.h"
-#include "mqtt/queue/names.h"
+#include "mqtt/state/queue/names.h"
 
 namespace skald::broker {
 

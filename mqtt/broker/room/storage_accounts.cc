@@ -6,8 +6,8 @@
 #include "mqtt/access/auth/role.h"
 #include "mqtt/access/tenant/budget_guards.h"
 #include "mqtt/access/tenant/user_rates.h"
-#include "mqtt/inbox/client.h"
-#include "mqtt/queue/cost.h"
+#include "mqtt/state/inbox/client.h"
+#include "mqtt/state/queue/cost.h"
 
 namespace skald::broker {
 

@@ -15,10 +15,10 @@
 #include "mqtt/broker/loop/guards.h"
 #include "mqtt/broker/monitoring/end_reason.h"
 #include "mqtt/broker/sessions/presence_messages.h"
-#include "mqtt/inbox/keys.h"
-#include "mqtt/inbox/takeover_loop.h"
-#include "mqtt/presence_guards.h"
-#include "mqtt/queue/names.h"
+#include "mqtt/state/inbox/keys.h"
+#include "mqtt/state/inbox/takeover_loop.h"
+#include "mqtt/state/presence_guards.h"
+#include "mqtt/state/queue/names.h"
 
 namespace skald::broker {
 

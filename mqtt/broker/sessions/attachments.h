@@ -18,8 +18,8 @@
 #include "mqtt/broker/loop/inbox_calls.h"
 #include "mqtt/broker/loop/loop_state.h"
 #include "mqtt/broker/retained/earlier_writes.h"
-#include "mqtt/inbox/arrival.h"
-#include "mqtt/inbox/client.h"
+#include "mqtt/state/inbox/arrival.h"
+#include "mqtt/state/inbox/client.h"
 
 namespace skald::broker {
 

@@ -14,7 +14,7 @@
 #include <cstdint>
 #include <map>
 
-#include "mqtt/inbox/types.h"
+#include "mqtt/state/inbox/types.h"
 
 namespace skald::broker {
 

@@ -9,7 +9,7 @@
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/loop/guards.h"
 #include "mqtt/broker/queues/consumers.h"
-#include "mqtt/queue/names.h"
+#include "mqtt/state/queue/names.h"
 
 namespace skald::broker {
 

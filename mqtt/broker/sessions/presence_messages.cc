@@ -6,7 +6,7 @@
 #include "config/base/utf8.h"
 #include "config/filters.h"
 #include "mqtt/broker/connections/connection.h"
-#include "mqtt/inbox/keys.h"
+#include "mqtt/state/inbox/keys.h"
 
 namespace skald::broker {
 

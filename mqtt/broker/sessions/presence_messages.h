@@ -9,8 +9,8 @@
 #include <string_view>
 
 #include "config/base/wall_time.h"
-#include "mqtt/inbox/types.h"
 #include "mqtt/session/session.h"
+#include "mqtt/state/inbox/types.h"
 
 namespace skald::broker {
 

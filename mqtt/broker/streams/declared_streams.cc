@@ -5,9 +5,9 @@
 #include "config/base/assert.h"
 #include "config/keys.h"
 #include "config/streams.h"
-#include "mqtt/inbox/keys.h"
-#include "mqtt/stream/quota.h"
-#include "mqtt/stream/records.h"
+#include "mqtt/state/inbox/keys.h"
+#include "mqtt/state/stream/quota.h"
+#include "mqtt/state/stream/records.h"
 
 namespace skald::broker {
 

@@ -6,7 +6,7 @@
 
 #include "config/keys.h"
 #include "mqtt/access/auth/filters.h"
-#include "mqtt/stream/start.h"
+#include "mqtt/state/stream/start.h"
 
 namespace skald::broker {
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <array>
 
-#include "mqtt/queue/block.h"
-#include "mqtt/stream/journal.h"
-#include "mqtt/stream/start.h"
+#include "mqtt/state/queue/block.h"
+#include "mqtt/state/stream/journal.h"
+#include "mqtt/state/stream/start.h"
 
 namespace skald::broker {
 

@@ -1,4 +1,4 @@
-// Writes and reads the journal (mqtt/stream/journal.h).
+// Writes and reads the journal (mqtt/state/stream/journal.h).
 //
 // A part of the loop's broker; only the first loop uses it. The caller writes one batch at a time.
 // For the bounds of reading, see Histories.
@@ -12,7 +12,7 @@
 
 #include "mqtt/broker/queues/queue_calls.h"
 #include "mqtt/broker/streams/histories.h"
-#include "mqtt/journal/entry.h"
+#include "mqtt/state/journal/entry.h"
 
 namespace skald::broker {
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "mqtt/queue/names.h"
+#include "mqtt/state/queue/names.h"
 
 namespace skald::broker {
 

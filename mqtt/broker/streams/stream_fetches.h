@@ -14,7 +14,7 @@
 #include <string>
 
 #include "mqtt/broker/loop/loop_state.h"
-#include "mqtt/stream/scan.h"
+#include "mqtt/state/stream/scan.h"
 
 namespace skald::broker {
 

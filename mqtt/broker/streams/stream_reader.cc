@@ -4,8 +4,8 @@
 #include <charconv>
 
 #include "mqtt/broker/loop/timing_wheel.h"
-#include "mqtt/queue/dead_letter.h"
-#include "mqtt/stream/guards.h"
+#include "mqtt/state/queue/dead_letter.h"
+#include "mqtt/state/stream/guards.h"
 
 namespace skald::broker {
 

@@ -4,8 +4,8 @@
 
 #include "mqtt/access/auth/filters.h"
 #include "mqtt/broker/connections/connection.h"
-#include "mqtt/stream/guards.h"
-#include "mqtt/stream/start.h"
+#include "mqtt/state/stream/guards.h"
+#include "mqtt/state/stream/start.h"
 
 namespace skald::broker {
 

@@ -6,8 +6,8 @@
 
 #include "config/base/assert.h"
 #include "mqtt/broker/loop/guards.h"
-#include "mqtt/dist/codec.h"
-#include "mqtt/dist/keys.h"
+#include "mqtt/state/dist/codec.h"
+#include "mqtt/state/dist/keys.h"
 
 namespace skald::broker {
 

@@ -18,7 +18,7 @@
 #include "kv/route/router.h"
 #include "mqtt/broker/interface/messages.h"
 #include "mqtt/dispatch/node_routes.h"
-#include "mqtt/dist/types.h"
+#include "mqtt/state/dist/types.h"
 
 namespace skald::broker {
 

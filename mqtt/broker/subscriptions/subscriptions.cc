@@ -13,7 +13,7 @@
 #include "mqtt/broker/subscriptions/sys_topic.h"
 #include "mqtt/protocol/codec/reasons.h"
 #include "mqtt/protocol/topic/mount.h"
-#include "mqtt/queue/names.h"
+#include "mqtt/state/queue/names.h"
 
 namespace skald::broker {
 

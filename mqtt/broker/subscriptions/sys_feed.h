@@ -13,8 +13,8 @@
 
 #include "mqtt/broker/interface/messages.h"
 #include "mqtt/broker/loop/loop_state.h"
-#include "mqtt/inbox/types.h"
 #include "mqtt/protocol/publication.h"
+#include "mqtt/state/inbox/types.h"
 
 namespace skald::broker {
 

@@ -10,7 +10,7 @@
 #include "mqtt/broker/monitoring/denials.h"
 #include "mqtt/broker/monitoring/stories.h"
 #include "mqtt/broker/monitoring/traffic.h"
-#include "mqtt/journal/buffer.h"
+#include "mqtt/state/journal/buffer.h"
 
 namespace skald::broker::floods_test {
 namespace {

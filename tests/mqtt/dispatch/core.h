@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "mqtt/dispatch/dispatch.h"
-#include "mqtt/dist/state_machine.h"
 #include "mqtt/protocol/topic/topic.h"
+#include "mqtt/state/dist/state_machine.h"
 #include "tests/mqtt/session/peer.h"
 
 namespace skald::dispatch::testing {

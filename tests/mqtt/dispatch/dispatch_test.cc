@@ -3,7 +3,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "mqtt/dispatch/stored_receivers.h"
-#include "mqtt/dist/keys.h"
+#include "mqtt/state/dist/keys.h"
 #include "tests/mqtt/dispatch/core.h"
 
 namespace skald::dispatch::dispatch_test {

@@ -4,7 +4,7 @@
 #include <boost/test/unit_test.hpp>
 #include <functional>
 
-#include "mqtt/stream/flood_watch.h"
+#include "mqtt/state/stream/flood_watch.h"
 
 namespace skald::problem {
 namespace {

@@ -2,7 +2,7 @@
 #include "mqtt/salvage/holes.h"
 
 #include "kv/store/memory_engine.h"
-#include "tests/mqtt/inbox/harness.h"
+#include "tests/mqtt/state/inbox/harness.h"
 
 namespace skald::salvage {
 namespace {

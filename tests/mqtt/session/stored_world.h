@@ -24,8 +24,8 @@
 #include <string>
 #include <vector>
 
-#include "mqtt/inbox/types.h"
 #include "mqtt/session/session.h"
+#include "mqtt/state/inbox/types.h"
 #include "tests/mqtt/session/peer.h"
 
 namespace skald::session::testing {

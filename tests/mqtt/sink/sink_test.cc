@@ -7,11 +7,11 @@
 
 #include "config/sinks.h"
 #include "mqtt/protocol/publication_codec.h"
-#include "mqtt/queue/dead_letter.h"
-#include "mqtt/queue/envelope.h"
 #include "mqtt/sink/batcher.h"
 #include "mqtt/sink/json.h"
 #include "mqtt/sink/message.h"
+#include "mqtt/state/queue/dead_letter.h"
+#include "mqtt/state/queue/envelope.h"
 
 namespace skald::sink {
 namespace {

@@ -5,7 +5,7 @@
 #include "mqtt/access/auth/stored_user.h"
 #include "mqtt/access/records/notes.h"
 #include "mqtt/broker/queues/queue_calls.h"
-#include "mqtt/queue/names.h"
+#include "mqtt/state/queue/names.h"
 #include "mqtt/stores/dist_service.h"
 #include "mqtt/stores/inbox_replica.h"
 #include "mqtt/stores/retain_service.h"

@@ -1,5 +1,5 @@
 // Scripted cases with three nodes and MQTT clients. Each tests a numbered safety check from
-// mqtt/broker/loop/guards.h or mqtt/queue/guards.h.
+// mqtt/broker/loop/guards.h or mqtt/state/queue/guards.h.
 #include <algorithm>
 #include <map>
 #include <string>

@@ -1,4 +1,4 @@
-// Scripted cases for the guards of mqtt/presence_guards.h that random seeds rarely reach.
+// Scripted cases for the guards of mqtt/state/presence_guards.h that random seeds rarely reach.
 #include <string>
 
 #include "tests/mqtt/broker/world.h"

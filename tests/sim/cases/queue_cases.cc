@@ -1,4 +1,4 @@
-// Scripted cases of shared groups and their queues (mqtt/queue/guards.h; docs/internals/design.md,
+// Scripted cases of shared groups and their queues (mqtt/state/queue/guards.h; docs/internals/design.md,
 // section 10). Each case ends by inspecting the stores.
 #include <algorithm>
 #include <string>

@@ -1,4 +1,4 @@
-// Scripted cases of direct messages (mqtt/inbox/guards.h). The world "receipts"
+// Scripted cases of direct messages (mqtt/state/inbox/guards.h). The world "receipts"
 // (tests/sim/nodes/receipts_world.h) mixes them at random.
 #include "mqtt/broker/direct/receipt_calls.h"
 #include "tests/sim/cases/cases.h"

@@ -1,4 +1,4 @@
-// Scripted cases of tries, pauses, ack timeouts and delayed messages (mqtt/queue/guards.h). The
+// Scripted cases of tries, pauses, ack timeouts and delayed messages (mqtt/state/queue/guards.h). The
 // world "workers" (tests/sim/nodes/workers_world.h) mixes them at random.
 #include <vector>
 

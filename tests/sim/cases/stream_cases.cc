@@ -1,4 +1,4 @@
-// Scripted cases of the readers of streams (mqtt/stream/guards.h). The world "streams"
+// Scripted cases of the readers of streams (mqtt/state/stream/guards.h). The world "streams"
 // (tests/sim/nodes/streams_world.h) mixes them at random.
 #include <vector>
 

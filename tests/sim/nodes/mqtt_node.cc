@@ -8,7 +8,7 @@
 #include "mqtt/access/auth/directory.h"
 #include "mqtt/access/auth/login_scheduler.h"
 #include "mqtt/access/tenant/free_disk.h"
-#include "mqtt/inbox/keys.h"
+#include "mqtt/state/inbox/keys.h"
 #include "mqtt/stores/dist_service.h"
 #include "mqtt/stores/inbox_peers.h"
 #include "mqtt/stores/record_writer.h"

@@ -4,7 +4,7 @@
 #include <set>
 #include <utility>
 
-#include "mqtt/inbox/arrival.h"
+#include "mqtt/state/inbox/arrival.h"
 
 namespace skald::sim {
 

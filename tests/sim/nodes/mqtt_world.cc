@@ -223,7 +223,7 @@ class MqttWorld {
     stage_.paused = true;
     cluster_.links.calm();
     // Wait twice as long if the workload fills queues, because the state that throttles their
-    // publishers lingers for a minute (mqtt/inbox/insert_throttle.h).
+    // publishers lingers for a minute (mqtt/state/inbox/insert_throttle.h).
     const Micros end =
         scheduler_.now() + (options_.node.traced == kOfFullQueues ? 2 : 1) * kTimeout;
     std::string why;

@@ -4,8 +4,8 @@
 #include <map>
 #include <set>
 
-#include "mqtt/inbox/keys.h"
-#include "mqtt/queue/names.h"
+#include "mqtt/state/inbox/keys.h"
+#include "mqtt/state/queue/names.h"
 #include "mqtt/stores/dist_service.h"
 #include "mqtt/stores/inbox_replica.h"
 

@@ -1,4 +1,4 @@
-// Checks the queues of shared groups (mqtt/queue/) in the replicas of all running nodes. Each check
+// Checks the queues of shared groups (mqtt/state/queue/) in the replicas of all running nodes. Each check
 // returns a description of the problem, or an empty string.
 #pragma once
 
@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "mqtt/queue/queue.h"
+#include "mqtt/state/queue/queue.h"
 #include "tests/sim/nodes/mqtt_client.h"
 
 namespace skald::sim {

@@ -7,7 +7,7 @@
 #include "mqtt/access/auth/mosquitto_files.h"
 #include "mqtt/broker/queues/queue_calls.h"
 #include "mqtt/broker/streams/declared_streams.h"
-#include "mqtt/queue/names.h"
+#include "mqtt/state/queue/names.h"
 #include "tests/mqtt/broker/world.h"
 #include "tests/sim/engine/outcome.h"
 #include "tests/sim/nodes/queue_checks.h"

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "config/base/random.h"
-#include "mqtt/dist/state_machine.h"
 #include "mqtt/protocol/topic/filter_trie.h"
+#include "mqtt/state/dist/state_machine.h"
 
 namespace skald {
 namespace {
