@@ -38,7 +38,7 @@ std::vector<std::string> types_with_key(std::string_view key);
 /// True for "Name: value".
 bool is_http_header(std::string_view line);
 /// The first fault of one `[[sink]]`. The message contains no secret. The SQL in `select` is left
-/// to mqtt/sink/shaper.h.
+/// to mqtt/connectors/sink/shaper.h.
 std::optional<QueueFault> fault_of_sink(const Options& options, std::size_t index);
 
 }  // namespace skald::config

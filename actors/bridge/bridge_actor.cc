@@ -72,7 +72,7 @@ void BridgeActor::tick() {
   const config::BridgeOptions& options = settings.options;
   const std::string key = inbox::inbox_prefix(
       {std::string(config::tenant_of({.tenant = options.tenant})), settings.local_client_id()});
-  // mqtt/bridge/bridge.h explains what happens if two nodes run the same bridge.
+  // mqtt/connectors/bridge/bridge.h explains what happens if two nodes run the same bridge.
   if (node_.runs({setup::Kind::bridge, {}, options.name}, key)) {
     core_->start(now_ms());
     core_->set_acknowledged(streams_[Side::remote]->acknowledged(), now_ms());

@@ -1,4 +1,4 @@
-// Does the I/O for one bridge, whose logic is in mqtt/bridge/bridge.h. It owns two connections and
+// Does the I/O for one bridge, whose logic is in mqtt/connectors/bridge/bridge.h. It owns two connections and
 // a timer, and runs on the loop that all bridges share.
 //
 // The local connection is a socket pair whose other end the acceptor serves like a client. So the
@@ -13,7 +13,7 @@
 #include "actors/client/client_stream.h"
 #include "actors/loop/pinned.h"
 #include "actors/state/node_state.h"
-#include "mqtt/bridge/bridge.h"
+#include "mqtt/connectors/bridge/bridge.h"
 
 namespace skald::actors {
 

@@ -15,8 +15,8 @@
 #include "kv/timing.h"
 #include "kv/wire/cluster_codec.h"
 #include "mqtt/admin/cluster_commands.h"
+#include "mqtt/connectors/sink/sink_list.h"
 #include "mqtt/problems/watch.h"
-#include "mqtt/sink/sink_list.h"
 #include "mqtt/wire/earlier_epoch.h"
 #include "mqtt/wire/loop_codec.h"
 

@@ -1,5 +1,5 @@
 // The sink target that sends each batch to an HTTP server in one POST request, as JSON or in line
-// protocol. mqtt/sink/http_exchange.h decides what is sent, and what the answer means.
+// protocol. mqtt/connectors/sink/http_exchange.h decides what is sent, and what the answer means.
 #include <curl/curl.h>
 #include <openssl/hmac.h>
 
@@ -10,7 +10,7 @@
 #include "config/base/assert.h"
 #include "config/base/hex.h"
 #include "config/base/text.h"
-#include "mqtt/sink/http_exchange.h"
+#include "mqtt/connectors/sink/http_exchange.h"
 
 namespace skald::actors {
 namespace {

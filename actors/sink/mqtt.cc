@@ -3,7 +3,7 @@
 
 #include "actors/sink/node_socket.h"
 #include "actors/sink/target.h"
-#include "mqtt/sink/republisher.h"
+#include "mqtt/connectors/sink/republisher.h"
 
 namespace skald::actors {
 namespace {

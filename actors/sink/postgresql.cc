@@ -10,8 +10,8 @@
 #include "actors/sql/postgresql_link.h"
 #include "config/base/coding.h"
 #include "config/url.h"
-#include "mqtt/sink/json.h"
-#include "mqtt/sink/sqlstate.h"
+#include "mqtt/connectors/sink/json.h"
+#include "mqtt/connectors/sink/sqlstate.h"
 
 namespace skald::actors {
 namespace {

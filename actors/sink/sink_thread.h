@@ -1,4 +1,4 @@
-// Does the I/O for one sink, whose logic is in mqtt/sink/sink.h. It reads messages from the local
+// Does the I/O for one sink, whose logic is in mqtt/connectors/sink/sink.h. It reads messages from the local
 // node through a socket pair, and sends them to the target.
 //
 // A sink has its own thread instead of an actor on a loop, because the targets' libraries block in
@@ -17,7 +17,7 @@
 #include "actors/sink/node_socket.h"
 #include "actors/sink/sinks.h"
 #include "actors/sink/target.h"
-#include "mqtt/sink/sink.h"
+#include "mqtt/connectors/sink/sink.h"
 
 namespace skald::actors {
 

@@ -7,7 +7,7 @@
 #include "actors/sink/sink_thread.h"
 #include "config/base/utf8.h"
 #include "config/keys.h"
-#include "mqtt/sink/preview.h"
+#include "mqtt/connectors/sink/preview.h"
 
 namespace skald::actors {
 

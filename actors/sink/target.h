@@ -1,4 +1,4 @@
-// The target of a sink: it takes one batch at a time and returns the outcome. mqtt/sink/ handles
+// The target of a sink: it takes one batch at a time and returns the outcome. mqtt/connectors/sink/ handles
 // batching, order and retries.
 //
 // Used by one thread; its calls block. After a failure, the target is replaced by a new instance.
@@ -11,8 +11,8 @@
 
 #include "config/base/result.h"
 #include "config/options.h"
-#include "mqtt/sink/message.h"
-#include "mqtt/sink/outcome.h"
+#include "mqtt/connectors/sink/message.h"
+#include "mqtt/connectors/sink/outcome.h"
 
 namespace skald::actors {
 

@@ -5,8 +5,8 @@
 #include "config/queues.h"
 #include "mqtt/admin/operations/clients.h"
 #include "mqtt/admin/operations/plan.h"
-#include "mqtt/bridge/settings.h"
-#include "mqtt/bridge/topic_map.h"
+#include "mqtt/connectors/bridge/settings.h"
+#include "mqtt/connectors/bridge/topic_map.h"
 
 namespace skald::admin {
 namespace {

@@ -10,7 +10,7 @@
 #include "mqtt/admin/operations/catalog.h"
 #include "mqtt/admin/room_answers.h"
 #include "mqtt/admin/tenant_limits.h"
-#include "mqtt/bridge/bridge_list.h"
+#include "mqtt/connectors/bridge/bridge_list.h"
 #include "mqtt/stores/erasure_match.h"
 
 namespace skald::admin {

@@ -12,8 +12,8 @@
 #include "mqtt/admin/known_tenants.h"
 #include "mqtt/admin/operations/catalog.h"
 #include "mqtt/admin/planning.h"
+#include "mqtt/connectors/sink/rule_chains.h"
 #include "mqtt/setup/secrets.h"
-#include "mqtt/sink/rule_chains.h"
 
 namespace skald::admin {
 namespace {

@@ -10,7 +10,7 @@
 #include "config/base/units.h"
 #include "config/keys.h"
 #include "mqtt/admin/operations/message.h"
-#include "mqtt/sink/readings.h"
+#include "mqtt/connectors/sink/readings.h"
 
 namespace skald::api {
 

@@ -8,9 +8,9 @@
 #include "config/base/random.h"
 #include "config/filters.h"
 #include "config/problems/kinds.h"
-#include "mqtt/bridge/bridge_list.h"
+#include "mqtt/connectors/bridge/bridge_list.h"
+#include "mqtt/connectors/sink/sink_list.h"
 #include "mqtt/protocol/topic/topic.h"
-#include "mqtt/sink/sink_list.h"
 #include "mqtt/state/queue/names.h"
 
 namespace skald::dispatch {

@@ -1,7 +1,7 @@
 // The part of the dispatch core that handles persistent sessions.
 #include <algorithm>
 
-#include "mqtt/bridge/bridge_list.h"
+#include "mqtt/connectors/bridge/bridge_list.h"
 #include "mqtt/dispatch/dispatch.h"
 
 namespace skald::dispatch {

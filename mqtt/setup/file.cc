@@ -6,8 +6,8 @@
 #include "config/keys.h"
 #include "mqtt/access/auth/account_editor.h"
 #include "mqtt/access/auth/role.h"
+#include "mqtt/connectors/sink/shaper.h"
 #include "mqtt/setup/secrets.h"
-#include "mqtt/sink/shaper.h"
 
 namespace skald::setup {
 namespace {

@@ -1,6 +1,6 @@
 #include "mqtt/setup/in_force.h"
 
-#include "mqtt/bridge/former_topics.h"
+#include "mqtt/connectors/bridge/former_topics.h"
 #include "mqtt/setup/secrets.h"
 
 namespace skald::setup {

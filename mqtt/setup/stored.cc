@@ -7,7 +7,7 @@
 #include "config/base/fields.h"
 #include "config/base/text.h"
 #include "mqtt/access/auth/stored_user.h"
-#include "mqtt/bridge/former_topics.h"
+#include "mqtt/connectors/bridge/former_topics.h"
 #include "mqtt/setup/file.h"
 
 namespace skald::setup {

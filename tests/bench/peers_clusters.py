@@ -12,7 +12,7 @@ import subprocess
 import tempfile
 import urllib.request
 
-from tests.mqtt.bridge.real.brokers import START_S, Epmd, Nats, RabbitNode
+from tests.mqtt.connectors.bridge.real.brokers import START_S, Epmd, Nats, RabbitNode
 from tools.testbed import Cluster, ask, check, equal, free_ports, until
 
 NODES = 3

@@ -18,7 +18,7 @@ import time
 
 from tests.docs.elsewhere import is_listed, is_runnable
 from tests.docs.page import blocks
-from tests.mqtt.sink.real.targets import Postgresql
+from tests.mqtt.connectors.sink.real.targets import Postgresql
 from tools.testbed import ROOT, WireError, check
 
 PATIENCE = 90  # seconds for one block

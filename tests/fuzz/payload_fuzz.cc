@@ -3,14 +3,14 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "mqtt/sink/births.h"
-#include "mqtt/sink/cbor_json.h"
-#include "mqtt/sink/json.h"
-#include "mqtt/sink/protobuf_json.h"
-#include "mqtt/sink/shaper.h"
-#include "mqtt/sink/sparkplug_json.h"
+#include "mqtt/connectors/sink/births.h"
+#include "mqtt/connectors/sink/cbor_json.h"
+#include "mqtt/connectors/sink/json.h"
+#include "mqtt/connectors/sink/protobuf_json.h"
+#include "mqtt/connectors/sink/shaper.h"
+#include "mqtt/connectors/sink/sparkplug_json.h"
 #include "tests/fuzz/fault.h"
-#include "tests/mqtt/sink/example_types.h"
+#include "tests/mqtt/connectors/sink/example_types.h"
 
 namespace skald::sink {
 namespace {

@@ -4,8 +4,8 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "mqtt/sink/json.h"
-#include "mqtt/sink/shaper.h"
+#include "mqtt/connectors/sink/json.h"
+#include "mqtt/connectors/sink/shaper.h"
 #include "tests/fuzz/fault.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

@@ -7,7 +7,7 @@ import functools
 import itertools
 import random
 
-from tests.mqtt.sink.real.cases import sink_table
+from tests.mqtt.connectors.sink.real.cases import sink_table
 from tests.wire.auth.guarded import user
 from tests.wire.messages import acked
 from tools.testbed import READY, WireError, ask, ctl, elapse, equal, until

@@ -9,7 +9,7 @@
 #include "mqtt/access/auth/password.h"
 #include "mqtt/access/auth/stored_user.h"
 #include "mqtt/access/records/notes.h"
-#include "mqtt/bridge/topic_map.h"
+#include "mqtt/connectors/bridge/topic_map.h"
 #include "mqtt/problems/watch.h"
 #include "mqtt/protocol/publication_codec.h"
 #include "mqtt/setup/stored.h"

@@ -10,7 +10,7 @@ import shutil
 import sys
 import tomllib
 
-from tests.mqtt.sink.real.targets import Http
+from tests.mqtt.connectors.sink.real.targets import Http
 from tests.tools.deploy.load import Load
 from tests.upgrade import archives, level_2, mixed_load, stored
 from tests.upgrade.releases import (LEVEL, OLDEST, answers, await_level, expect_refusal,

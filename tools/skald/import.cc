@@ -23,7 +23,7 @@
 #include "config/mosquitto/translate.h"
 #include "mqtt/access/auth/load_directory.h"
 #include "mqtt/access/auth/mosquitto_files.h"
-#include "mqtt/mosquitto/db_file.h"
+#include "mqtt/connectors/mosquitto/db_file.h"
 #include "tools/skald/certificate_chain.h"
 #include "tools/skald/import_state.h"
 #include "tools/skald/import_users.h"

@@ -13,7 +13,7 @@
 
 #include "config/base/result.h"
 #include "config/options.h"
-#include "mqtt/mosquitto/db_file.h"
+#include "mqtt/connectors/mosquitto/db_file.h"
 
 namespace skald::tools {
 

@@ -8,7 +8,7 @@
 #include "config/keys.h"
 #include "mqtt/admin/operations/accounts.h"
 #include "mqtt/admin/operations/overview.h"
-#include "mqtt/mosquitto/dynamic_security.h"
+#include "mqtt/connectors/mosquitto/dynamic_security.h"
 #include "tools/skald/ctl.h"
 #include "tools/skald/set_up.h"
 

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "config/base/result.h"
-#include "mqtt/mosquitto/db_file.h"
+#include "mqtt/connectors/mosquitto/db_file.h"
 
 namespace skald::tools {
 

@@ -30,7 +30,7 @@ function byBytes(one, other) {
   return at < 0 ? a.length - b.length : a[at] - (b[at] ?? -1);
 }
 
-/** The pages of one range. mqtt/sink/chart.h says why merging them is exact. */
+/** The pages of one range. mqtt/connectors/sink/chart.h says why merging them is exact. */
 export class Reduced {
   pages = [];
   more = true;

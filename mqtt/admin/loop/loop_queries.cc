@@ -33,9 +33,9 @@
 #include "mqtt/broker/streams/histories.h"
 #include "mqtt/broker/streams/journal_calls.h"
 #include "mqtt/broker/subscriptions/subscriptions.h"
+#include "mqtt/connectors/sink/chart.h"
 #include "mqtt/protocol/codec/reasons.h"
 #include "mqtt/protocol/topic/delayed.h"
-#include "mqtt/sink/chart.h"
 #include "mqtt/stores/erasure_match.h"
 
 namespace skald::admin {

@@ -6,7 +6,7 @@
 #include "mqtt/admin/operations/streams.h"
 #include "mqtt/admin/operations/units.h"
 #include "mqtt/admin/operations/views.h"
-#include "mqtt/sink/chart.h"
+#include "mqtt/connectors/sink/chart.h"
 
 namespace skald::admin {
 namespace {

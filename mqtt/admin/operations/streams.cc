@@ -12,8 +12,8 @@
 #include "mqtt/access/auth/directory.h"
 #include "mqtt/admin/operations/json.h"
 #include "mqtt/admin/operations/views.h"
+#include "mqtt/connectors/sink/properties.h"
 #include "mqtt/protocol/topic/streams.h"
-#include "mqtt/sink/properties.h"
 #include "mqtt/state/stream/start.h"
 
 namespace skald::admin {

@@ -3,8 +3,8 @@
 #include <memory>
 #include <string>
 
-#include "mqtt/bridge/local_session.h"
 #include "mqtt/broker/loop/guards.h"
+#include "mqtt/connectors/bridge/local_session.h"
 
 namespace skald::broker {
 

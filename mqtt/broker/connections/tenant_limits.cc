@@ -38,7 +38,7 @@ session::Limits for_own_client(auth::ClientKind kind, session::Limits limits) {
     // The configuration limits a bridge's filters, and its notes must not displace any of them.
     limits.max_subscriptions = UINT32_MAX;
     limits.refuses_by_ack = true;              // so that it knows which message can never pass
-    limits.subscription_ids_available = true;  // see mqtt/bridge/topic_map.h
+    limits.subscription_ids_available = true;  // see mqtt/connectors/bridge/topic_map.h
   }
   return limits;
 }

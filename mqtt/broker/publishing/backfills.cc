@@ -7,7 +7,7 @@
 #include "config/keys.h"
 #include "config/sinks.h"
 #include "mqtt/access/auth/filters.h"
-#include "mqtt/sink/sparkplug_topic.h"
+#include "mqtt/connectors/sink/sparkplug_topic.h"
 #include "mqtt/state/queue/block.h"
 #include "mqtt/state/stream/start.h"
 

@@ -6,9 +6,9 @@
 #include "config/queues.h"
 #include "config/sinks.h"
 #include "mqtt/access/records/state.h"
-#include "mqtt/bridge/bridge_list.h"
+#include "mqtt/connectors/bridge/bridge_list.h"
+#include "mqtt/connectors/sink/sink_list.h"
 #include "mqtt/setup/stored.h"
-#include "mqtt/sink/sink_list.h"
 #include "mqtt/state/cleanup_guards.h"
 #include "mqtt/state/queue/names.h"
 

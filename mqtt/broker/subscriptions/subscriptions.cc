@@ -6,11 +6,11 @@
 
 #include "config/keys.h"
 #include "config/queues.h"
-#include "mqtt/bridge/local_session.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/loop/changed_filter.h"
 #include "mqtt/broker/loop/guards.h"
 #include "mqtt/broker/subscriptions/sys_topic.h"
+#include "mqtt/connectors/bridge/local_session.h"
 #include "mqtt/protocol/codec/reasons.h"
 #include "mqtt/protocol/topic/mount.h"
 #include "mqtt/state/queue/names.h"

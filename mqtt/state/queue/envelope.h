@@ -50,7 +50,7 @@ struct Envelope {
 /// knows only the millisecond, and a store with a key of topic and time would keep one message of a
 /// burst. The microseconds count the messages. So the times of 1,000 consecutive messages still
 /// differ when whole milliseconds are added to them, as for the rows of one message
-/// (mqtt/sink/shaper.h).
+/// (mqtt/connectors/sink/shaper.h).
 class Stamps {
  public:
   /// The time in microseconds for a message that was received at `stamp_ms`. The first call begins

@@ -1,5 +1,5 @@
 // The keys and values that a sink keeps in its queue, so that they follow it to another node. They
-// are its Sparkplug births (mqtt/sink/births.h); the queue does not read them.
+// are its Sparkplug births (mqtt/connectors/sink/births.h); the queue does not read them.
 //
 // Owned by the Queue, and erased with it. All entries are in memory, and are charged to the tenant.
 // The sink limits their size.

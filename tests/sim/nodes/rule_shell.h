@@ -4,8 +4,8 @@
 
 #include <list>
 
-#include "mqtt/sink/republisher.h"
-#include "mqtt/sink/sink.h"
+#include "mqtt/connectors/sink/republisher.h"
+#include "mqtt/connectors/sink/sink.h"
 #include "tests/sim/nodes/mqtt_node.h"
 
 namespace skald::sim {

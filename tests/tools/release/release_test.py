@@ -10,8 +10,8 @@ import ssl
 import sys
 import tempfile
 
-from tests.mqtt.sink.real.cases import Sinking, arrived, numbers
-from tests.mqtt.sink.real.targets import Http, Postgresql
+from tests.mqtt.connectors.sink.real.cases import Sinking, arrived, numbers
+from tests.mqtt.connectors.sink.real.targets import Http, Postgresql
 from tests.tools.deb import trials
 from tests.tools.deploy.load import Load
 from tests.tools.deploy.machine import attempt, read, run, unpack_programs, write

@@ -6,7 +6,7 @@ import re
 import tomllib
 
 from tests.docs.reader import imitate_sources
-from tests.mqtt.sink.real.targets import PASSWORD, Http
+from tests.mqtt.connectors.sink.real.targets import PASSWORD, Http
 from tests.wire.admin.chromium import Chromium
 from tests.wire.admin.page_steps import drawn, enter, keep, shows, submit
 from tests.wire.admin.served import Served

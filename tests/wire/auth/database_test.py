@@ -11,7 +11,7 @@ import sqlite3
 import subprocess
 import sys
 
-from tests.mqtt.sink.real.targets import PASSWORD
+from tests.mqtt.connectors.sink.real.targets import PASSWORD
 from tests.wire.auth.database_storm import add_devices, storm
 from tests.wire.auth.databases import SERVERS, Mariadb, Postgresql, Sqlite, fresh, insert, recipe
 from tests.wire.auth.guarded import Guarded, gets, sends, subscribes, user

@@ -11,8 +11,8 @@ import tempfile
 import tomllib
 
 from tests.docs.page import blocks
-from tests.mqtt.sink.real import targets
-from tests.mqtt.sink.real.targets import PASSWORD, output
+from tests.mqtt.connectors.sink.real import targets
+from tests.mqtt.connectors.sink.real.targets import PASSWORD, output
 from tests.wire.harness import Skip
 from tools.testbed import until
 

@@ -1,5 +1,5 @@
 """Bridges to and from brokers that refuse, forget or stray from the standard: scripted ones with
-the habits of real ones, and real nodes. tests/mqtt/bridge/broker_quirks_test.cc has the
+the habits of real ones, and real nodes. tests/mqtt/connectors/bridge/broker_quirks_test.cc has the
 variants."""
 import contextlib
 import shutil

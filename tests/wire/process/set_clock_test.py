@@ -8,8 +8,8 @@ import shutil
 import sys
 import time
 
-from tests.mqtt.sink.real.cases import Sinking, send
-from tests.mqtt.sink.real.targets import Http
+from tests.mqtt.connectors.sink.real.cases import Sinking, send
+from tests.mqtt.connectors.sink.real.targets import Http
 from tests.wire.clocks import DAY, WallClock
 from tests.wire.harness import brokers, folder, main, on_one_and_three, preloaded, slow
 from tests.wire.messages import gets

@@ -6,7 +6,7 @@ import socket
 import subprocess
 import tomllib
 
-from tests.mqtt.sink.real.targets import PASSWORD, Http, Postgresql
+from tests.mqtt.connectors.sink.real.targets import PASSWORD, Http, Postgresql
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.setup.site import SetUpSite, table
 from tools.testbed import Node, check, ctl, equal, run, until

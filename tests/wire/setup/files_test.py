@@ -2,7 +2,7 @@
 import dataclasses
 import shutil
 
-from tests.mqtt.sink.real.targets import PASSWORD, Http
+from tests.mqtt.connectors.sink.real.targets import PASSWORD, Http
 from tests.wire.auth.guarded import user
 from tests.wire.bridges.ends import take
 from tests.wire.harness import OWN, main, slow

@@ -2,7 +2,7 @@
 import concurrent.futures
 import threading
 
-from tests.mqtt.sink.real.targets import PASSWORD, Postgresql
+from tests.mqtt.connectors.sink.real.targets import PASSWORD, Postgresql
 from tests.wire.admin.api_site import remote
 from tests.wire.bridges.ends import Mosquitto, client, deliver, subscriber, take
 from tests.wire.harness import OWN, folder, main, memory, slow

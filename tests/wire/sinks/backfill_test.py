@@ -12,9 +12,9 @@ import sys
 import time
 
 from tests.docs.page import blocks
-from tests.mqtt.sink.real.cases import SOON, Sinking, numbers, seen, send, sink_table
-from tests.mqtt.sink.real.targets import Http, Postgresql
-from tests.mqtt.sink.real.trials import Devices
+from tests.mqtt.connectors.sink.real.cases import SOON, Sinking, numbers, seen, send, sink_table
+from tests.mqtt.connectors.sink.real.targets import Http, Postgresql
+from tests.mqtt.connectors.sink.real.trials import Devices
 from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.sinks.helpers import SERVERS, fresh
 from tools.testbed import Cluster, Node, ask, check, ctl, elapse, equal, until

@@ -3,8 +3,8 @@ the right to payloads."""
 import json
 import socket
 
-from tests.mqtt.sink.real.cases import SOON, send, sink_table
-from tests.mqtt.sink.real.targets import Http, Postgresql
+from tests.mqtt.connectors.sink.real.cases import SOON, send, sink_table
+from tests.mqtt.connectors.sink.real.targets import Http, Postgresql
 from tests.wire.admin.api_site import Site
 from tests.wire.admin.served import operations
 from tests.wire.harness import OWN, main, slow

@@ -3,8 +3,8 @@ import json
 import re
 import sys
 
-from tests.mqtt.sink.real.cases import SOON, Sinking, arrived, numbers, send, sink_table
-from tests.mqtt.sink.real.targets import Http, Postgresql
+from tests.mqtt.connectors.sink.real.cases import SOON, Sinking, arrived, numbers, send, sink_table
+from tests.mqtt.connectors.sink.real.targets import Http, Postgresql
 from tests.wire.admin.api_site import Site
 from tests.wire.auth.guarded import user as user_table
 from tests.wire.harness import OWN, main, memory, slow

@@ -13,10 +13,10 @@ import urllib.parse
 import uuid
 
 from tests.docs.page import blocks
-from tests.mqtt.sink.real import cases
-from tests.mqtt.sink.real.cases import Sinking, arrived, numbers, send
-from tests.mqtt.sink.real.targets import PASSWORD, Http, Postgresql
-from tests.mqtt.sink.real.trials import campaign
+from tests.mqtt.connectors.sink.real import cases
+from tests.mqtt.connectors.sink.real.cases import Sinking, arrived, numbers, send
+from tests.mqtt.connectors.sink.real.targets import PASSWORD, Http, Postgresql
+from tests.mqtt.connectors.sink.real.trials import campaign
 from tests.wire.auth.guarded import user as user_table
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, folder, main, memory, slow

@@ -2,8 +2,8 @@
 import json
 import sys
 
-from tests.mqtt.sink.real.cases import Sinking
-from tests.mqtt.sink.real.targets import Http
+from tests.mqtt.connectors.sink.real.cases import Sinking
+from tests.mqtt.connectors.sink.real.targets import Http
 from tests.wire.harness import OWN, main, slow
 from tests.wire.sinks.helpers import SERVERS, dead_letters, fresh
 from tools.testbed import Node, check, elapse, equal

@@ -1,5 +1,5 @@
 // Tests the node's own MQTT client, and the operator tasks built on it. The tests in
-// tests/mqtt/bridge also exercise this client.
+// tests/mqtt/connectors/bridge also exercise this client.
 #include "mqtt/protocol/client/client.h"
 
 #include <boost/test/unit_test.hpp>

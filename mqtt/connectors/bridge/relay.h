@@ -1,0 +1,147 @@
+// Carries messages between the two sides of a bridge without storing any of them.
+//
+// Pure. A forwarded message keeps its packet id, and its PUBACK, PUBREC, PUBREL and PUBCOMP are
+// forwarded, too. The bridge itself acks only messages that it drops or whose QoS is downgraded. So
+// the two brokers do one handshake with each other, and their sessions hold all of its state. If
+// the bridge dies between two steps, the sender repeats the last step and the receiver knows the
+// packet id: nothing is lost, and no QoS 2 message is duplicated.
+//
+// If a sender has lost its session, stale_ids.h makes the receiver forget the old packet ids.
+#pragma once
+
+#include <bitset>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "mqtt/connectors/bridge/pending_requests.h"
+#include "mqtt/connectors/bridge/retained_copies.h"
+#include "mqtt/connectors/bridge/retained_sync.h"
+#include "mqtt/connectors/bridge/settings.h"
+#include "mqtt/connectors/bridge/side.h"
+#include "mqtt/connectors/bridge/subscriber.h"
+#include "mqtt/connectors/bridge/topic_map.h"
+#include "mqtt/protocol/client/client.h"
+
+namespace skald::bridge {
+
+/// Counters for the messages of one direction.
+struct DirectionCounters {
+  std::uint64_t passed = 0;
+  std::uint64_t dropped = 0;
+  // Messages that were dropped because they made the receiving broker close the connection. They
+  // also count in `dropped`.
+  std::uint64_t set_aside = 0;
+  std::uint64_t refused = 0;  // by a negative ack of the receiving broker; also in `dropped`
+  std::uint64_t lost = 0;     // those in `dropped` that had QoS 1 or 2
+};
+
+class Relay {
+ public:
+  /// While more bytes than this wait for a side, QoS 0 messages to it are dropped.
+  static constexpr std::size_t kOutputHigh = 4 << 20;
+
+  explicit Relay(const Settings& settings);
+
+  /// Forgets which packet ids the brokers hold, and assumes that any id may be in use. Call it if
+  /// another process may have run the bridge meanwhile.
+  void forget();
+  /// Call this before the first take() of a connection.
+  void begin(std::uint64_t now_ms);
+  /// True while the bridge awaits the PUBCOMP of a QoS 1 message that `side` has answered with
+  /// PUBREC. During this time, do not call take() with messages bound for that side.
+  bool is_releasing(Side side) const { return releasing_[side].any(); }
+  /// Stops waiting for a broker that does not send that PUBCOMP.
+  void give_up_releasing(Side side) { releasing_[side].reset(); }
+
+  using Ids = std::bitset<65536>;
+  /// The ids of the QoS 2 messages that `side` may have received and not yet released.
+  Ids& held(Side side) { return held_[side]; }
+
+  struct Outcome {
+    /// The packet may not be forwarded yet (PendingRequests::admits). Offer it again later.
+    bool waits = false;
+    /// If not empty, both connections must close for this reason. The message is not acknowledged,
+    /// so the sender repeats it.
+    std::string trouble{};
+  };
+  /// Handles a PUBLISH, PUBACK, PUBREC, PUBREL or PUBCOMP. If `may_wait` is false, the packet is
+  /// always handled at once.
+  Outcome take(Side from, const client::Event& event, bool may_wait, std::uint64_t now_ms);
+
+  client::Client& client(Side side) { return clients_[side]; }
+  const client::Client& client(Side side) const { return clients_[side]; }
+  Both<Link> links() const { return {link_to(Side::local), link_to(Side::remote)}; }
+  /// The counters for messages from this side.
+  const DirectionCounters& passage(Side from) const { return passages_[from]; }
+  /// The dropped messages of both directions, without those for which the local broker got a
+  /// negative ack: it counts those itself.
+  std::uint64_t own_drops() const {
+    return passages_[Side::local].dropped - passages_[Side::local].refused +
+           passages_[Side::remote].dropped;
+  }
+  /// Returns and clears the reason why the last message was dropped; empty if there is none. QoS 0
+  /// messages that are dropped because of a full output buffer leave no reason.
+  std::string take_refusal() { return std::exchange(refusal_, {}); }
+
+  /// Tracks the unanswered requests to `side`.
+  PendingRequests& pending(Side side) { return watches_[side]; }
+  const PendingRequests& pending(Side side) const { return watches_[side]; }
+  Subscriber& subscriber(Side side) { return subscribers_[side]; }
+  const Subscriber& subscriber(Side side) const { return subscribers_[side]; }
+  TopicMap& topics() { return topics_; }
+  /// When the other broker last sent a message of an earlier version of `topics`, or else when the
+  /// connection began.
+  std::uint64_t former_ms() const { return former_ms_; }
+  RetainedCopies& copies() { return copies_; }
+  RetainedSync& retained() { return retained_; }
+
+ private:
+  /// The source and arrival time of the packet that take() is handling, and whether it may wait.
+  struct Arrival {
+    Side from = Side::local;
+    bool may_wait = true;
+    std::uint64_t now_ms = 0;
+  };
+
+  const Link& link_to(Side side) const { return clients_[side].link; }
+  Outcome publish(const Arrival& arrival, const client::Event& event);
+  Outcome pass_on(const Arrival& arrival, const codec::PublishView& message,
+                  const TopicMap::Translation& name);
+  bool is_known_copy(const codec::PublishView& message, std::string_view local_topic) const;
+  void remember_retained(Side from, const codec::PublishView& message,
+                         const TopicMap::Translation& name);
+  void drop(Side from, const codec::PublishView& message, std::string why);
+  void acknowledge(Side from, const codec::PublishView& message);
+  Outcome released(const Arrival& arrival, std::uint16_t id);
+  void completed(Side from, std::uint16_t id);
+  Outcome acked(Side from, const client::Event& ack);
+
+  TopicMap topics_;
+  std::uint64_t former_ms_ = 0;
+  const decltype(Settings::retained) stored_;
+  const std::string state_topic_;  // the bridge's state topic at this node
+  Both<PendingRequests> watches_;
+  Both<Subscriber> subscribers_;
+  RetainedSync retained_;
+  RetainedCopies copies_;  // of the other broker
+  Both<client::Client> clients_{client::Client("the bridge"), client::Client("the bridge")};
+  Both<DirectionCounters> passages_;
+  std::string refusal_;
+  Both<Ids> held_{};
+  Both<Ids> releasing_;
+  /// For each receiving side, one bit per packet id. It is set if the last message with that id
+  /// reached the bridge with QoS 2.
+  Both<Ids> of_qos_2_;
+  /// For each receiving side, the ids of QoS 2 messages that were dropped, refused or downgraded.
+  /// The receiving broker expects no PUBREL for them, so the bridge sends the PUBCOMP itself.
+  Both<Ids> lowered_;
+  /// For each receiving side, the topics of the QoS 2 messages that are between PUBREC and PUBREL,
+  /// by packet id. They name the message in log lines about its PUBREL.
+  Both<std::map<std::uint16_t, std::string>> received_;
+};
+
+}  // namespace skald::bridge
