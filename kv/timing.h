@@ -161,7 +161,7 @@ inline constexpr std::uint64_t kFreshScrubMaxUs = 600'000'000;
 /// A node sends its clients to the others while one write of its log takes longer.
 inline constexpr std::uint64_t kDiskHangsUs = 5'000'000;
 
-// -- Publishes for other nodes (mqtt/wire/delivery_channel.h)
+// -- Publishes for other nodes (mqtt/broker/wire/delivery_channel.h)
 
 inline constexpr std::uint64_t kDeliveryRepeatUs = 200'000;
 inline constexpr std::uint64_t kDeliveryRepeatMaxUs = 2'000'000;

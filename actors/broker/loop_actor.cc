@@ -24,8 +24,8 @@
 #include "mqtt/admin/operations/question.h"
 #include "mqtt/broker/definitions/file_edits.h"
 #include "mqtt/broker/streams/journal_calls.h"
+#include "mqtt/broker/wire/loop_codec.h"
 #include "mqtt/stores/ready.h"
-#include "mqtt/wire/loop_codec.h"
 
 namespace skald::actors {
 

@@ -15,10 +15,10 @@
 #include "kv/timing.h"
 #include "kv/wire/cluster_codec.h"
 #include "mqtt/admin/cluster_commands.h"
+#include "mqtt/broker/wire/earlier_epoch.h"
+#include "mqtt/broker/wire/loop_codec.h"
 #include "mqtt/connectors/sink/sink_list.h"
 #include "mqtt/problems/watch.h"
-#include "mqtt/wire/earlier_epoch.h"
-#include "mqtt/wire/loop_codec.h"
 
 namespace skald::actors {
 

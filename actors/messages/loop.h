@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "mqtt/broker/dispatch/dispatch.h"
 #include "mqtt/broker/interface/messages.h"
-#include "mqtt/dispatch/dispatch.h"
 #include "mqtt/state/journal/entry.h"
 
 namespace skald::actors {

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "mqtt/dispatch/receivers.h"
+#include "mqtt/broker/dispatch/receivers.h"
 
 namespace skald::actors {
 

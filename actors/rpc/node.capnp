@@ -1,5 +1,5 @@
 # Messages between nodes on the connections of actors/rpc. A frame's port determines the format of
-# its content: see kv/wire/ and mqtt/wire/.
+# its content: see kv/wire/ and mqtt/broker/wire/.
 #
 # The connecting node gets a Handshake, identifies itself, and opens a link on that connection.
 # It opens the control link first, and then the bulk link on a second connection.

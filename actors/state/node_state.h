@@ -52,8 +52,8 @@
 #include "mqtt/access/tenant/outlook.h"
 #include "mqtt/admin/operations/backups.h"
 #include "mqtt/admin/operations/overview.h"
+#include "mqtt/broker/session/stuck_messages.h"
 #include "mqtt/node/state.h"
-#include "mqtt/session/stuck_messages.h"
 #include "mqtt/setup/rules_in_force.h"
 #include "mqtt/state/retain/state_machine.h"
 

@@ -19,7 +19,7 @@
 #include "mqtt/access/tenant/storage_budgets.h"
 #include "mqtt/access/tenant/usage.h"
 #include "mqtt/admin/tenant_readings.h"
-#include "mqtt/dispatch/receivers.h"
+#include "mqtt/broker/dispatch/receivers.h"
 #include "mqtt/node/state.h"
 #include "mqtt/setup/rules_in_force.h"
 #include "mqtt/state/retain/snapshot.h"

@@ -15,7 +15,7 @@
 #include "mqtt/admin/operations/streams.h"
 #include "mqtt/broker/monitoring/events.h"
 #include "mqtt/broker/monitoring/stats.h"
-#include "mqtt/session/session.h"
+#include "mqtt/broker/session/session.h"
 #include "mqtt/state/inbox/session.h"
 #include "mqtt/state/queue/machine.h"
 #include "mqtt/state/retain/state_machine.h"

@@ -6,7 +6,7 @@
 
 #include "mqtt/admin/node.h"
 #include "mqtt/admin/operations/tenants.h"
-#include "mqtt/session/configured_limits.h"
+#include "mqtt/broker/session/configured_limits.h"
 
 namespace skald::admin {
 

@@ -23,7 +23,7 @@
 #include "mqtt/broker/interface/node.h"
 #include "mqtt/broker/interface/ready.h"
 #include "mqtt/broker/monitoring/stats.h"
-#include "mqtt/trace/tracer.h"
+#include "mqtt/broker/trace/tracer.h"
 
 namespace skald::broker {
 

@@ -5,9 +5,9 @@
 
 #include "config/problems/kinds.h"
 #include "mqtt/broker/loop/guards.h"
+#include "mqtt/broker/wire/delivery_channel.h"
 #include "mqtt/state/inbox/keys.h"
 #include "mqtt/state/queue/names.h"
-#include "mqtt/wire/delivery_channel.h"
 
 namespace skald::stores {
 

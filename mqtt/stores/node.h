@@ -17,7 +17,7 @@
 #include "mqtt/access/records/table.h"
 #include "mqtt/access/tenant/changes.h"
 #include "mqtt/access/tenant/storage_budgets.h"
-#include "mqtt/dispatch/receivers.h"
+#include "mqtt/broker/dispatch/receivers.h"
 #include "mqtt/state/inbox/in_memory_sessions.h"
 #include "mqtt/state/retain/snapshot.h"
 

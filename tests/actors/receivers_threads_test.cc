@@ -10,9 +10,9 @@
 
 #include "actors/state/shared_receivers.h"
 #include "config/base/random.h"
-#include "mqtt/dispatch/dispatch.h"
+#include "mqtt/broker/dispatch/dispatch.h"
 #include "mqtt/state/dist/keys.h"
-#include "tests/mqtt/session/peer.h"
+#include "tests/mqtt/broker/session/peer.h"
 
 namespace skald::actors {
 namespace {

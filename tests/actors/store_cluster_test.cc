@@ -24,7 +24,7 @@
 #include "kv/store/memory_engine.h"
 #include "kv/store/memory_log_store.h"
 #include "mqtt/admin/operations/ranges.h"
-#include "mqtt/dispatch/receivers.h"
+#include "mqtt/broker/dispatch/receivers.h"
 #include "mqtt/problems/watch.h"
 #include "mqtt/state/dist/codec.h"
 #include "mqtt/state/dist/keys.h"

@@ -1,10 +1,10 @@
 // Fuzzes a persistent session. The input chooses the client's actions, network faults, the timing
-// of commits, and node crashes. tests/mqtt/session/stored_world.h checks the invariants.
+// of commits, and node crashes. tests/mqtt/broker/session/stored_world.h checks the invariants.
 #include <cstddef>
 #include <cstdint>
 
 #include "tests/fuzz/fault.h"
-#include "tests/mqtt/session/stored_world.h"
+#include "tests/mqtt/broker/session/stored_world.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::uint8_t* const end = data + size;

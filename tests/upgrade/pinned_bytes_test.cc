@@ -19,6 +19,7 @@
 #include "mqtt/access/auth/stored_user.h"
 #include "mqtt/access/records/state.h"
 #include "mqtt/access/tenant/node_use.h"
+#include "mqtt/broker/wire/delivery_item.h"
 #include "mqtt/protocol/publication_codec.h"
 #include "mqtt/state/dist/codec.h"
 #include "mqtt/state/dist/keys.h"
@@ -34,7 +35,6 @@
 #include "mqtt/state/retain/record.h"
 #include "mqtt/state/stream/records.h"
 #include "mqtt/state/tombstones.h"
-#include "mqtt/wire/delivery_item.h"
 #include "tests/upgrade/pins.h"
 
 namespace skald::pinned_bytes_test {

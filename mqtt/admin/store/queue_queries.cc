@@ -12,7 +12,7 @@
 #include "mqtt/admin/operations/message_row.h"
 #include "mqtt/admin/store/each_led.h"
 #include "mqtt/admin/store/stream_queries.h"
-#include "mqtt/dispatch/chooser.h"
+#include "mqtt/broker/dispatch/chooser.h"
 #include "mqtt/protocol/publication_codec.h"
 #include "mqtt/protocol/topic/delayed.h"
 #include "mqtt/state/queue/dead_letter.h"

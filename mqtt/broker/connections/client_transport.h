@@ -11,7 +11,7 @@
 #include <string>
 
 #include "mqtt/broker/loop/peer.h"
-#include "mqtt/session/output.h"
+#include "mqtt/broker/session/output.h"
 
 namespace skald::broker {
 

@@ -16,11 +16,11 @@
 #include "mqtt/broker/connections/client_transport.h"
 #include "mqtt/broker/connections/connection_host.h"
 #include "mqtt/broker/connections/pace.h"
+#include "mqtt/broker/dispatch/pause.h"
 #include "mqtt/broker/loop/loop_client.h"
 #include "mqtt/broker/loop/timing_wheel.h"
-#include "mqtt/dispatch/pause.h"
-#include "mqtt/session/answer_watch.h"
-#include "mqtt/session/stall_watch.h"
+#include "mqtt/broker/session/answer_watch.h"
+#include "mqtt/broker/session/stall_watch.h"
 #include "mqtt/state/inbox/types.h"
 
 namespace skald::broker {

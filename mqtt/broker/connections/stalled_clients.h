@@ -1,4 +1,4 @@
-// Finds connected clients that no longer get messages (mqtt/session/stall_watch.h). Each is logged
+// Finds connected clients that no longer get messages (mqtt/broker/session/stall_watch.h). Each is logged
 // once, and counted while it is stalled.
 //
 // A part of the loop's broker.
@@ -9,7 +9,7 @@
 
 #include "mqtt/broker/connections/connections.h"
 #include "mqtt/broker/loop/loop_state.h"
-#include "mqtt/session/stall_watch.h"
+#include "mqtt/broker/session/stall_watch.h"
 
 namespace skald::broker {
 

@@ -8,8 +8,8 @@
 #include "config/problems/kinds.h"
 #include "mqtt/access/tenant/budget_guards.h"
 #include "mqtt/broker/connections/connection.h"
+#include "mqtt/broker/session/configured_limits.h"
 #include "mqtt/protocol/topic/topic.h"
-#include "mqtt/session/configured_limits.h"
 #include "mqtt/state/queue/types.h"
 
 namespace skald::broker {

@@ -14,9 +14,9 @@
 #include <utility>
 
 #include "config/options.h"
+#include "mqtt/broker/dispatch/fan_out.h"
 #include "mqtt/broker/loop/loop_state.h"
-#include "mqtt/dispatch/fan_out.h"
-#include "mqtt/session/limits.h"
+#include "mqtt/broker/session/limits.h"
 
 namespace skald::broker {
 

@@ -20,7 +20,7 @@
 #include "mqtt/access/auth/login_scheduler.h"
 #include "mqtt/access/auth/service_rights.h"
 #include "mqtt/access/auth/token.h"
-#include "mqtt/dispatch/node_routes.h"
+#include "mqtt/broker/dispatch/node_routes.h"
 #include "mqtt/protocol/publication.h"
 #include "mqtt/state/dist/types.h"
 #include "mqtt/state/inbox/peer_messages.h"

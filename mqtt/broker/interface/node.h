@@ -22,14 +22,14 @@
 #include "mqtt/access/auth/directory.h"
 #include "mqtt/access/tenant/storage_budgets.h"
 #include "mqtt/access/tenant/totals.h"
+#include "mqtt/broker/dispatch/inbox_delivery.h"
+#include "mqtt/broker/dispatch/receivers.h"
 #include "mqtt/broker/monitoring/client_log.h"
-#include "mqtt/dispatch/inbox_delivery.h"
-#include "mqtt/dispatch/receivers.h"
-#include "mqtt/session/stuck_messages.h"
+#include "mqtt/broker/session/stuck_messages.h"
+#include "mqtt/broker/wire/delivery_channel.h"
 #include "mqtt/state/inbox/in_memory_sessions.h"
 #include "mqtt/state/inbox/types.h"
 #include "mqtt/state/retain/state_machine.h"
-#include "mqtt/wire/delivery_channel.h"
 
 namespace skald::setup {
 struct File;

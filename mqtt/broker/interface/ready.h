@@ -12,12 +12,12 @@
 #include "config/base/notice.h"
 #include "mqtt/access/auth/login_queue.h"
 #include "mqtt/access/records/command.h"
+#include "mqtt/broker/dispatch/back_pressure.h"
+#include "mqtt/broker/dispatch/dispatch.h"
 #include "mqtt/broker/interface/messages.h"
-#include "mqtt/dispatch/back_pressure.h"
-#include "mqtt/dispatch/dispatch.h"
+#include "mqtt/broker/wire/delivery_channel.h"
 #include "mqtt/protocol/publication.h"
 #include "mqtt/state/inbox/types.h"
-#include "mqtt/wire/delivery_channel.h"
 
 namespace skald::setup {
 struct FileOutcome;

@@ -1,7 +1,7 @@
 // Subscriptions to a declared queue that has changed its filter (docs/internals/set-up.md).
 #pragma once
 
-#include "mqtt/dispatch/dispatch.h"
+#include "mqtt/broker/dispatch/dispatch.h"
 #include "mqtt/state/queue/names.h"
 
 namespace skald::broker {

@@ -25,7 +25,7 @@
 #include <vector>
 
 #include "mqtt/broker/interface/node.h"
-#include "mqtt/wire/delivery_channel.h"
+#include "mqtt/broker/wire/delivery_channel.h"
 
 namespace skald::broker {
 

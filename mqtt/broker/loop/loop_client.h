@@ -12,7 +12,7 @@
 #include "mqtt/access/auth/authorizer.h"
 #include "mqtt/broker/loop/peer.h"
 #include "mqtt/broker/loop/persistent_session.h"
-#include "mqtt/session/session.h"
+#include "mqtt/broker/session/session.h"
 
 namespace skald::broker {
 

@@ -12,10 +12,10 @@
 #include "mqtt/access/auth/filters.h"
 #include "mqtt/access/auth/service.h"
 #include "mqtt/broker/loop/changed_filter.h"
+#include "mqtt/broker/trace/event.h"
 #include "mqtt/protocol/topic/sorted_filters.h"
 #include "mqtt/protocol/topic/streams.h"
 #include "mqtt/state/queue/names.h"
-#include "mqtt/trace/event.h"
 
 namespace skald::broker {
 

@@ -18,15 +18,15 @@
 
 #include "mqtt/access/auth/authorizer.h"
 #include "mqtt/access/auth/explain.h"
+#include "mqtt/broker/dispatch/dispatch.h"
+#include "mqtt/broker/dispatch/inbox_rights.h"
 #include "mqtt/broker/interface/messages.h"
 #include "mqtt/broker/interface/ready.h"
 #include "mqtt/broker/loop/loop_client.h"
 #include "mqtt/broker/loop/loop_stats.h"
 #include "mqtt/broker/monitoring/denials.h"
+#include "mqtt/broker/session/session.h"
 #include "mqtt/connectors/bridge/state_guard.h"
-#include "mqtt/dispatch/dispatch.h"
-#include "mqtt/dispatch/inbox_rights.h"
-#include "mqtt/session/session.h"
 
 namespace skald::broker {
 

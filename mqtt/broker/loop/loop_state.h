@@ -7,6 +7,7 @@
 #include <cstdint>
 
 #include "kv/route/commit_interval.h"
+#include "mqtt/broker/dispatch/dispatch.h"
 #include "mqtt/broker/interface/node.h"
 #include "mqtt/broker/interface/ready.h"
 #include "mqtt/broker/loop/loop_authority.h"
@@ -14,9 +15,8 @@
 #include "mqtt/broker/loop/loop_rights.h"
 #include "mqtt/broker/loop/loop_stats.h"
 #include "mqtt/broker/room/storage_accounts.h"
-#include "mqtt/dispatch/dispatch.h"
-#include "mqtt/session/session.h"
-#include "mqtt/trace/tracer.h"
+#include "mqtt/broker/session/session.h"
+#include "mqtt/broker/trace/tracer.h"
 
 namespace skald::broker {
 

@@ -12,8 +12,8 @@
 
 #include "mqtt/broker/interface/node.h"
 #include "mqtt/broker/monitoring/stats.h"
+#include "mqtt/broker/session/session.h"
 #include "mqtt/protocol/publication.h"
-#include "mqtt/session/session.h"
 
 namespace skald::broker {
 

@@ -15,8 +15,8 @@
 #include <utility>
 #include <vector>
 
-#include "mqtt/session/session.h"
-#include "mqtt/session/stuck_messages.h"
+#include "mqtt/broker/session/session.h"
+#include "mqtt/broker/session/stuck_messages.h"
 #include "mqtt/state/inbox/types.h"
 
 namespace skald::broker {

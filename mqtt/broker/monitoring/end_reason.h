@@ -1,7 +1,7 @@
 // Translates the end of a session into the reason that presence events and stories show.
 #pragma once
 
-#include "mqtt/session/session.h"
+#include "mqtt/broker/session/session.h"
 #include "mqtt/state/inbox/types.h"
 
 namespace skald::broker {

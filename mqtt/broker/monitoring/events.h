@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "mqtt/session/session.h"
+#include "mqtt/broker/session/session.h"
 
 namespace skald::broker {
 

@@ -15,7 +15,7 @@
 #include "mqtt/access/auth/shown_certificate.h"
 #include "mqtt/access/tenant/share.h"
 #include "mqtt/broker/monitoring/events.h"
-#include "mqtt/session/session.h"
+#include "mqtt/broker/session/session.h"
 
 namespace skald::broker {
 

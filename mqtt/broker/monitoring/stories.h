@@ -20,8 +20,8 @@
 #include "mqtt/access/auth/creations.h"
 #include "mqtt/access/tenant/fair_pool.h"
 #include "mqtt/broker/monitoring/client_counts.h"
+#include "mqtt/broker/session/session.h"
 #include "mqtt/protocol/publication.h"
-#include "mqtt/session/session.h"
 
 namespace skald::broker {
 

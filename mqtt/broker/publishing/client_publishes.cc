@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "mqtt/broker/dispatch/stored_receivers.h"
 #include "mqtt/broker/publishing/publisher_properties.h"
 #include "mqtt/broker/publishing/sparkplug.h"
-#include "mqtt/dispatch/stored_receivers.h"
 #include "mqtt/protocol/codec/reasons.h"
 
 namespace skald::broker {

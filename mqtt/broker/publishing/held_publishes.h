@@ -15,13 +15,13 @@
 #include <vector>
 
 #include "kv/route/router.h"
+#include "mqtt/broker/dispatch/retain_hold.h"
 #include "mqtt/broker/loop/guards.h"
 #include "mqtt/broker/loop/inbox_calls.h"
 #include "mqtt/broker/loop/loop_state.h"
 #include "mqtt/broker/publishing/publishes.h"
 #include "mqtt/broker/publishing/queue_appends.h"
 #include "mqtt/broker/publishing/stored_limits.h"
-#include "mqtt/dispatch/retain_hold.h"
 
 namespace skald::broker {
 

@@ -2,7 +2,7 @@
 // clients of this loop.
 //
 // A part of the loop's broker. Dispatch decides which nodes get a publication. The publication then
-// travels on this loop's delivery channel to each of those nodes (mqtt/wire/delivery_channel.h). A
+// travels on this loop's delivery channel to each of those nodes (mqtt/broker/wire/delivery_channel.h). A
 // publish of QoS 1 or 2 is acknowledged once all of those nodes have passed it to their sessions.
 //
 // Batches follow the rules of the commit interval (kv/route/commit_interval.h) with a shorter
@@ -31,8 +31,8 @@
 #include "mqtt/broker/loop/loop_state.h"
 #include "mqtt/broker/publishing/open_publishes.h"
 #include "mqtt/broker/publishing/receiver_kind.h"
+#include "mqtt/broker/wire/delivery_channel.h"
 #include "mqtt/protocol/codec/types.h"
-#include "mqtt/wire/delivery_channel.h"
 
 namespace skald::broker {
 

@@ -2,7 +2,7 @@
 // last answer.
 //
 // A part of the loop's broker. Flow control bounds the number of client publishes here
-// (mqtt/dispatch/back_pressure.h). The number of wills is bounded by those pending in the inbox
+// (mqtt/broker/dispatch/back_pressure.h). The number of wills is bounded by those pending in the inbox
 // ranges.
 #pragma once
 

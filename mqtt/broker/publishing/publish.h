@@ -12,8 +12,8 @@
 #include <string_view>
 #include <variant>
 
+#include "mqtt/broker/dispatch/match_cache.h"
 #include "mqtt/broker/room/demand.h"
-#include "mqtt/dispatch/match_cache.h"
 #include "mqtt/protocol/codec/types.h"
 #include "mqtt/state/queue/envelope.h"
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "mqtt/access/tenant/budget_guards.h"
-#include "mqtt/dispatch/stored_receivers.h"
+#include "mqtt/broker/dispatch/stored_receivers.h"
 #include "mqtt/state/inbox/keys.h"
 
 namespace skald::broker {

@@ -7,7 +7,7 @@
 #pragma once
 
 #include "mqtt/broker/publishing/publish.h"
-#include "mqtt/session/session.h"
+#include "mqtt/broker/session/session.h"
 
 namespace skald::broker {
 

@@ -1,5 +1,5 @@
 // Back-pressure between nodes. When a subscriber cannot keep up, its publishers on other nodes are
-// paused, just like local ones (mqtt/dispatch/back_pressure.h). All other traffic between the nodes
+// paused, just like local ones (mqtt/broker/dispatch/back_pressure.h). All other traffic between the nodes
 // continues.
 //
 // A part of the loop's broker. It sends other nodes lists of the publishers that they must pause.

@@ -10,7 +10,7 @@
 #include <map>
 #include <optional>
 
-#include "mqtt/session/session.h"
+#include "mqtt/broker/session/session.h"
 #include "mqtt/state/inbox/types.h"
 #include "mqtt/state/queue/block.h"
 

@@ -6,9 +6,9 @@
 #include "mqtt/access/tenant/budget_guards.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/loop/guards.h"
+#include "mqtt/broker/session/stall_watch.h"
 #include "mqtt/protocol/topic/sorted_filters.h"
 #include "mqtt/protocol/topic/topic.h"
-#include "mqtt/session/stall_watch.h"
 #include "mqtt/state/queue/envelope.h"
 
 namespace skald::broker {

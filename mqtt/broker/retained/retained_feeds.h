@@ -4,7 +4,7 @@
 // session has yet to get. This class serves the feeds in turn. It hands the messages directly to
 // the session, except that QoS 1 and 2 messages for a persistent session go through its queue.
 // Large payloads come from the retain store, in batches. Each SUBSCRIBE has a place in the
-// session's queue, behind which later live messages wait (mqtt/session/send_queue.h).
+// session's queue, behind which later live messages wait (mqtt/broker/session/send_queue.h).
 #pragma once
 
 #include <cstdint>
@@ -22,7 +22,7 @@
 #include "mqtt/broker/loop/loop_state.h"
 #include "mqtt/broker/retained/retained_cache.h"
 #include "mqtt/broker/retained/retained_order.h"
-#include "mqtt/session/session.h"
+#include "mqtt/broker/session/session.h"
 #include "mqtt/state/retain/feed.h"
 
 namespace skald::broker {

@@ -24,10 +24,10 @@
 #include <utility>
 #include <vector>
 
+#include "mqtt/broker/dispatch/delivery_watcher.h"
 #include "mqtt/broker/loop/loop_state.h"
 #include "mqtt/broker/retained/newest_numbers.h"
 #include "mqtt/broker/retained/retained_order.h"
-#include "mqtt/dispatch/delivery_watcher.h"
 
 namespace skald::broker {
 

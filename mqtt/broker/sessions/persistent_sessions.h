@@ -3,7 +3,7 @@
 //
 // A part of the loop's broker. A client's PUBREC or PUBREL must be recorded in its inbox before we
 // answer it. Less urgent reports are sent when a batch is full, or on a tick. session::Session
-// decides the order of messages, and when to read the queue (mqtt/session/stored.h).
+// decides the order of messages, and when to read the queue (mqtt/broker/session/stored.h).
 #pragma once
 
 #include <cstdint>
@@ -17,9 +17,9 @@
 #include "mqtt/broker/loop/loop_state.h"
 #include "mqtt/broker/retained/retained_feeds.h"
 #include "mqtt/broker/retained/retained_repeats.h"
+#include "mqtt/broker/session/session.h"
 #include "mqtt/broker/sessions/leader_changes.h"
 #include "mqtt/broker/sessions/read_ahead.h"
-#include "mqtt/session/session.h"
 
 namespace skald::broker {
 

@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "config/base/wall_time.h"
-#include "mqtt/session/session.h"
+#include "mqtt/broker/session/session.h"
 #include "mqtt/state/inbox/types.h"
 
 namespace skald::broker {

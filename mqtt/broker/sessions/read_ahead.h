@@ -12,7 +12,7 @@
 
 #include "mqtt/access/tenant/budget.h"
 #include "mqtt/broker/interface/messages.h"
-#include "mqtt/session/stored.h"
+#include "mqtt/broker/session/stored.h"
 
 namespace skald::broker {
 

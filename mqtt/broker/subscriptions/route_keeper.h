@@ -16,8 +16,8 @@
 
 #include "kv/range/descriptor.h"
 #include "kv/route/router.h"
+#include "mqtt/broker/dispatch/node_routes.h"
 #include "mqtt/broker/interface/messages.h"
-#include "mqtt/dispatch/node_routes.h"
 #include "mqtt/state/dist/types.h"
 
 namespace skald::broker {

@@ -2,7 +2,7 @@
 //
 // Kinds of receivers (design.md section 5):
 // * NodeReceiver: a node with transient, unshared subscribers. Only that node knows which loops and
-//   sessions want the filter (mqtt/dispatch/node_routes.h).
+//   sessions want the filter (mqtt/broker/dispatch/node_routes.h).
 // * InboxReceiver: a persistent session, connected or not.
 // * GroupReceiver: a connected member of `$share/<group>/<filter>`, for messages of QoS 0.
 // * QueueReceiver: the queue of a shared group (mqtt/state/queue/types.h), for all other messages; or

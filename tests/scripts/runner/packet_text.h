@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "tests/mqtt/session/peer.h"
+#include "tests/mqtt/broker/session/peer.h"
 #include "tests/scripts/runner/words.h"
 
 namespace skald::script {

@@ -1,5 +1,5 @@
 // Scripted cases that test the delivery channels between nodes. Guard numbers refer to
-// mqtt/wire/guards.h.
+// mqtt/broker/wire/guards.h.
 #include <algorithm>
 #include <cstdint>
 #include <string>

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "mqtt/protocol/codec/packets.h"
-#include "tests/mqtt/session/peer.h"
+#include "tests/mqtt/broker/session/peer.h"
 #include "tests/sim/engine/scheduler.h"
 #include "tests/sim/nodes/mqtt_node.h"
 

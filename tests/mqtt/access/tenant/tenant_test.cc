@@ -1,7 +1,7 @@
 #include <boost/test/unit_test.hpp>
 
 #include "mqtt/access/tenant/usage.h"
-#include "mqtt/session/configured_limits.h"
+#include "mqtt/broker/session/configured_limits.h"
 
 namespace skald::tenant::tenant_test {
 namespace {

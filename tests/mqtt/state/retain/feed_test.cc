@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "config/base/random.h"
-#include "mqtt/dispatch/retain_hold.h"
+#include "mqtt/broker/dispatch/retain_hold.h"
 #include "mqtt/protocol/topic/filter_trie.h"
 #include "mqtt/protocol/topic/topic.h"
 #include "tests/mqtt/state/retain/publications.h"
