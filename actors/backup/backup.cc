@@ -119,7 +119,7 @@ class Backup {
 
   /// Reads a change counter ("mark") from the leader of each inbox range. The caller does this
   /// before and after opening the copies. If the marks are equal, no message finished moving
-  /// between ranges in that time (mqtt/stores/backup_pause.h).
+  /// between ranges in that time (mqtt/node/stores/backup_pause.h).
   Result<Marks> take_marks(const std::vector<admin::RangeInfo>& ranges) const {
     if (std::ranges::any_of(ranges, [](const auto& one) { return !one.leader; })) {
       return Error{"some ranges have no leader"};

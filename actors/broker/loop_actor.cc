@@ -25,7 +25,7 @@
 #include "mqtt/broker/definitions/file_edits.h"
 #include "mqtt/broker/streams/journal_calls.h"
 #include "mqtt/broker/wire/loop_codec.h"
-#include "mqtt/stores/ready.h"
+#include "mqtt/node/stores/ready.h"
 
 namespace skald::actors {
 

@@ -200,7 +200,7 @@ struct NodeState {
   Published<std::vector<cluster::RangeVoters>> voters;
   std::atomic<std::int64_t> margin{0};  // further node failures that the cluster can survive
   std::atomic<std::uint32_t> nodes{1};  // connected nodes, including this one
-  /// The cluster's data format version (mqtt/stores/range_levels.h). The stores write it.
+  /// The cluster's data format version (mqtt/node/stores/range_levels.h). The stores write it.
   std::atomic<std::uint32_t> level{kOldestLevel};
   SharedCounters counters;
   /// The network to other nodes; null without a cluster.

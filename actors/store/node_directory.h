@@ -11,7 +11,7 @@
 #include "actors/state/node_state.h"
 #include "actors/store/scrubber.h"
 #include "kv/store/overlay_file_system.h"
-#include "mqtt/stores/inspection.h"
+#include "mqtt/node/stores/inspection.h"
 
 namespace skald::actors {
 

@@ -16,8 +16,8 @@
 #include "config/base/fail_point.h"
 #include "kv/timing.h"
 #include "mqtt/admin/store/store_commands.h"
-#include "mqtt/stores/inbox_peers.h"
-#include "mqtt/stores/record_writer.h"
+#include "mqtt/node/stores/inbox_peers.h"
+#include "mqtt/node/stores/record_writer.h"
 
 namespace skald::actors {
 

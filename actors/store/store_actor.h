@@ -1,4 +1,4 @@
-// The actor that runs one store of this node (mqtt/stores/service.h) and does its I/O. It has its
+// The actor that runs one store of this node (mqtt/node/stores/service.h) and does its I/O. It has its
 // own event loop, which serves no sockets.
 //
 // It feeds messages, frames and timer ticks to the store's core, and carries out the core's output
@@ -26,7 +26,7 @@
 #include "actors/store/flush_barrier.h"
 #include "actors/store/store_setup.h"
 #include "mqtt/admin/store/store_queries.h"
-#include "mqtt/stores/store_symptoms.h"
+#include "mqtt/node/stores/store_symptoms.h"
 
 namespace skald::actors {
 

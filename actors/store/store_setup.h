@@ -10,7 +10,7 @@
 #include "actors/state/node_state.h"
 #include "actors/store/log_writer.h"
 #include "kv/store/data_store.h"
-#include "mqtt/stores/service.h"
+#include "mqtt/node/stores/service.h"
 
 namespace skald::actors {
 

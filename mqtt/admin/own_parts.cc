@@ -11,7 +11,7 @@
 #include "mqtt/admin/room_answers.h"
 #include "mqtt/admin/tenant_limits.h"
 #include "mqtt/connectors/bridge/bridge_list.h"
-#include "mqtt/stores/erasure_match.h"
+#include "mqtt/node/stores/erasure_match.h"
 
 namespace skald::admin {
 

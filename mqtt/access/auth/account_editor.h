@@ -94,7 +94,7 @@ class AccountEditor {
   Status keep_tenant(const std::string& name);
   Status enable_tenant(const std::string& name, bool enabled);
   /// Deletes the tenant with its limits and mutes, like delete_user(), and marks it for the cluster
-  /// to purge (mqtt/stores/cleanups.h). Fails while the tenant has users.
+  /// to purge (mqtt/node/stores/cleanups.h). Fails while the tenant has users.
   Status delete_tenant(const std::string& name, bool forgets = false);
   /// For the last four, see config::restrictions_text().
   Status add_token(const std::string& name, const std::string& role, const std::string& hash,

@@ -34,9 +34,9 @@
 #include "mqtt/broker/streams/journal_calls.h"
 #include "mqtt/broker/subscriptions/subscriptions.h"
 #include "mqtt/connectors/sink/chart.h"
+#include "mqtt/node/stores/erasure_match.h"
 #include "mqtt/protocol/codec/reasons.h"
 #include "mqtt/protocol/topic/delayed.h"
-#include "mqtt/stores/erasure_match.h"
 
 namespace skald::admin {
 

@@ -1,5 +1,5 @@
 // The operations (operation.h) that delete in bulk. The dist store drives them
-// (mqtt/stores/cleanups.h).
+// (mqtt/node/stores/cleanups.h).
 #pragma once
 
 #include <cstdint>

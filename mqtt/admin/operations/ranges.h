@@ -239,7 +239,7 @@ struct RangeCopy {
   std::string next;  ///< pass as CopyRange::from to get the next page; empty on the last page
   /// A counter that changes whenever a message may have moved from this range to another. A backup
   /// that sees it change starts over, because it could miss that message
-  /// (mqtt/stores/backup_pause.h).
+  /// (mqtt/node/stores/backup_pause.h).
   std::uint64_t mark = 0;
   std::uint64_t wall_ahead_ms = 0;  ///< see range::BackupClock
   SKALD_RECORD(open, stamp_us, level, start, bounded, end, records, next, mark, wall_ahead_ms)

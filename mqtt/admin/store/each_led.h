@@ -5,7 +5,7 @@
 
 #include "config/base/hex.h"
 #include "kv/host/store.h"
-#include "mqtt/stores/inbox_replica.h"
+#include "mqtt/node/stores/inbox_replica.h"
 
 namespace skald::admin {
 

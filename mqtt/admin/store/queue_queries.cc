@@ -13,12 +13,12 @@
 #include "mqtt/admin/store/each_led.h"
 #include "mqtt/admin/store/stream_queries.h"
 #include "mqtt/broker/dispatch/chooser.h"
+#include "mqtt/node/stores/inbox_replica.h"
 #include "mqtt/protocol/publication_codec.h"
 #include "mqtt/protocol/topic/delayed.h"
 #include "mqtt/state/queue/dead_letter.h"
 #include "mqtt/state/queue/envelope.h"
 #include "mqtt/state/queue/names.h"
-#include "mqtt/stores/inbox_replica.h"
 
 namespace skald::admin {
 

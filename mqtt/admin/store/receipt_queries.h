@@ -5,7 +5,7 @@
 
 #include "mqtt/admin/operations/gathering.h"
 #include "mqtt/admin/operations/receipts.h"
-#include "mqtt/stores/inbox_replica.h"
+#include "mqtt/node/stores/inbox_replica.h"
 
 namespace skald::admin {
 

@@ -2,7 +2,7 @@
 
 #include "kv/timing.h"
 #include "mqtt/admin/operations/message_row.h"
-#include "mqtt/stores/retain_service.h"
+#include "mqtt/node/stores/retain_service.h"
 
 namespace skald::admin {
 

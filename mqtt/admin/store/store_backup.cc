@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "mqtt/stores/inbox_replica.h"
+#include "mqtt/node/stores/inbox_replica.h"
 
 namespace skald::admin {
 

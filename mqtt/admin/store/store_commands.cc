@@ -9,9 +9,9 @@
 #include "mqtt/admin/known_tenants.h"
 #include "mqtt/admin/operations/erasure.h"
 #include "mqtt/admin/operations/maintenance.h"
+#include "mqtt/node/stores/cleanups.h"
+#include "mqtt/node/stores/inbox_replica.h"
 #include "mqtt/state/inbox/keys.h"
-#include "mqtt/stores/cleanups.h"
-#include "mqtt/stores/inbox_replica.h"
 
 namespace skald::admin {
 

@@ -8,7 +8,7 @@
 #include "mqtt/admin/messages.h"
 #include "mqtt/admin/node.h"
 #include "mqtt/admin/operations/ranges.h"
-#include "mqtt/stores/service.h"
+#include "mqtt/node/stores/service.h"
 
 namespace skald::admin {
 

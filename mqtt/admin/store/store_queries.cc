@@ -15,11 +15,11 @@
 #include "mqtt/admin/store/store_commands.h"
 #include "mqtt/admin/store/stream_queries.h"
 #include "mqtt/admin/trial/trial_part.h"
+#include "mqtt/node/stores/dist_service.h"
+#include "mqtt/node/stores/inbox_peers.h"
+#include "mqtt/node/stores/inbox_replica.h"
+#include "mqtt/node/stores/retain_service.h"
 #include "mqtt/state/inbox/keys.h"
-#include "mqtt/stores/dist_service.h"
-#include "mqtt/stores/inbox_peers.h"
-#include "mqtt/stores/inbox_replica.h"
-#include "mqtt/stores/retain_service.h"
 
 namespace skald::admin {
 

@@ -15,7 +15,7 @@
 #include "mqtt/admin/stats.h"
 #include "mqtt/admin/store/retained_lists.h"
 #include "mqtt/admin/store/store_backup.h"
-#include "mqtt/stores/service.h"
+#include "mqtt/node/stores/service.h"
 
 namespace skald::admin {
 

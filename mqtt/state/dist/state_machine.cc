@@ -141,7 +141,7 @@ void StateMachine::boundary_changed(const range::Boundary& boundary) {
   }
 }
 
-// A new dist leader has no work to resume. EpochEnds (mqtt/stores/epoch_ends.h) repeats an
+// A new dist leader has no work to resume. EpochEnds (mqtt/node/stores/epoch_ends.h) repeats an
 // unfinished EndEpoch.
 StateMachine::Effects StateMachine::leader_started(std::uint64_t, std::uint64_t) { return {}; }
 

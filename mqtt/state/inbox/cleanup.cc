@@ -1,4 +1,4 @@
-// Applies the steps of bulk deletions (mqtt/stores/cleanup.h), and lowered limits of session
+// Applies the steps of bulk deletions (mqtt/node/stores/cleanup.h), and lowered limits of session
 // expiry.
 #include <algorithm>
 

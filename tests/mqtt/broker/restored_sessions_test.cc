@@ -4,10 +4,10 @@
 
 #include <boost/test/unit_test.hpp>
 
+#include "mqtt/node/stores/backup_pause.h"
 #include "mqtt/state/dist/state_machine.h"
 #include "mqtt/state/queue/codec.h"
 #include "mqtt/state/queue/names.h"
-#include "mqtt/stores/backup_pause.h"
 #include "tests/mqtt/state/inbox/harness.h"
 
 namespace skald::broker::restored_sessions_test {

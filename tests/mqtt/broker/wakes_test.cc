@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "mqtt/broker/loop/idle_mode.h"
-#include "mqtt/stores/dist_service.h"
+#include "mqtt/node/stores/dist_service.h"
 #include "tests/mqtt/broker/world.h"
 
 namespace skald::broker::wakes_test {

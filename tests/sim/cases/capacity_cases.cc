@@ -5,7 +5,7 @@
 
 #include "balancers/cluster/cluster.h"
 #include "kv/host/store_id.h"
-#include "mqtt/stores/epoch_ends.h"
+#include "mqtt/node/stores/epoch_ends.h"
 #include "tests/sim/cases/cases.h"
 #include "tests/sim/nodes/site.h"
 

@@ -5,10 +5,10 @@
 #include "mqtt/access/auth/stored_user.h"
 #include "mqtt/access/records/notes.h"
 #include "mqtt/broker/queues/queue_calls.h"
+#include "mqtt/node/stores/dist_service.h"
+#include "mqtt/node/stores/inbox_replica.h"
+#include "mqtt/node/stores/retain_service.h"
 #include "mqtt/state/queue/names.h"
-#include "mqtt/stores/dist_service.h"
-#include "mqtt/stores/inbox_replica.h"
-#include "mqtt/stores/retain_service.h"
 #include "tests/mqtt/broker/world.h"
 #include "tests/sim/cases/cases.h"
 

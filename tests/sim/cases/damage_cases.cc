@@ -4,8 +4,8 @@
 #include <string>
 
 #include "balancers/cluster/cluster.h"
+#include "mqtt/node/stores/service.h"
 #include "mqtt/problems/watch.h"
-#include "mqtt/stores/service.h"
 #include "tests/sim/cases/cases.h"
 #include "tests/sim/nodes/site.h"
 

@@ -1,7 +1,7 @@
 // Scripted cases of things that expire (docs/internals/sessions.md, "Messages that expire").
 #include <string>
 
-#include "mqtt/stores/inbox_replica.h"
+#include "mqtt/node/stores/inbox_replica.h"
 #include "tests/mqtt/broker/world.h"
 #include "tests/sim/cases/cases.h"
 #include "tests/sim/nodes/queue_checks.h"

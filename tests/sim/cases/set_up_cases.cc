@@ -4,8 +4,8 @@
 
 #include "mqtt/broker/queues/declared_queues.h"
 #include "mqtt/broker/streams/declared_streams.h"
+#include "mqtt/node/stores/inbox_replica.h"
 #include "mqtt/setup/plan.h"
-#include "mqtt/stores/inbox_replica.h"
 #include "tests/sim/cases/cases.h"
 #include "tests/sim/nodes/shop.h"
 

@@ -5,7 +5,7 @@
 #include <map>
 
 #include "mqtt/admin/operations/catalog.h"
-#include "mqtt/stores/inbox_replica.h"
+#include "mqtt/node/stores/inbox_replica.h"
 #include "tests/sim/nodes/operator_requests.h"
 #include "tests/sim/nodes/rule_shell.h"
 

@@ -10,7 +10,7 @@
 #include "mqtt/admin/set_up_commands.h"
 #include "mqtt/admin/store/store_commands.h"
 #include "mqtt/broker/streams/journal_calls.h"
-#include "mqtt/stores/record_writer.h"
+#include "mqtt/node/stores/record_writer.h"
 #include "tests/sim/nodes/node_control.h"
 #include "tests/sim/nodes/node_monitor.h"
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "kv/timing.h"
-#include "mqtt/stores/record_writer.h"
+#include "mqtt/node/stores/record_writer.h"
 #include "tests/sim/nodes/node_admin.h"
 #include "tests/sim/nodes/node_monitor.h"
 #include "tests/sim/nodes/store_shell.h"

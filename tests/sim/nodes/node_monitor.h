@@ -9,9 +9,9 @@
 
 #include "mqtt/admin/node_readings.h"
 #include "mqtt/admin/statistics.h"
+#include "mqtt/node/stores/store_symptoms.h"
 #include "mqtt/problems/watch.h"
 #include "mqtt/state/journal/buffer.h"
-#include "mqtt/stores/store_symptoms.h"
 #include "tests/sim/nodes/node_view.h"
 
 namespace skald::sim {

@@ -4,10 +4,10 @@
 #include <map>
 #include <set>
 
+#include "mqtt/node/stores/dist_service.h"
+#include "mqtt/node/stores/inbox_replica.h"
 #include "mqtt/state/inbox/keys.h"
 #include "mqtt/state/queue/names.h"
-#include "mqtt/stores/dist_service.h"
-#include "mqtt/stores/inbox_replica.h"
 
 namespace skald::sim {
 namespace {

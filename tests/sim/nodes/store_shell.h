@@ -1,5 +1,5 @@
 // Runs one store of a simulated MQTT node. The store's logic is the production code
-// (mqtt/stores/service.h). This class gives it a mailbox, a timer, the network and the disks.
+// (mqtt/node/stores/service.h). This class gives it a mailbox, a timer, the network and the disks.
 //
 // The Raft log is synced through the node's simulated disk. Applied data is written at once, and a
 // crash loses the part that was not flushed.
@@ -18,7 +18,7 @@
 #include "balancers/view.h"
 #include "kv/store/memory_engine.h"
 #include "kv/store/memory_log_store.h"
-#include "mqtt/stores/service.h"
+#include "mqtt/node/stores/service.h"
 #include "tests/sim/nodes/mqtt_node_parts.h"
 
 namespace skald::sim {
