@@ -9,7 +9,7 @@
 #include "actors/messages/sockets.h"
 #include "actors/process/log.h"
 #include "actors/process/logging.h"
-#include "mqtt/admin/operations/admin_codec.h"
+#include "mqtt/operations/admin/operations/admin_codec.h"
 #include "mqtt/state/dist/route_snapshot.h"
 
 namespace skald::actors {

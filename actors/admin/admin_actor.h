@@ -14,7 +14,7 @@
 #include "actors/loop/ticker.h"
 #include "actors/net/admin_socket.h"
 #include "actors/state/node_view.h"
-#include "mqtt/admin/dispatcher.h"
+#include "mqtt/operations/admin/dispatcher.h"
 
 namespace skald::actors {
 

@@ -7,8 +7,8 @@
 #include "actors/client/own_streams.h"
 #include "actors/state/node_state.h"
 #include "balancers/cluster/levels.h"
-#include "mqtt/admin/cluster_commands.h"
-#include "mqtt/admin/host.h"
+#include "mqtt/operations/admin/cluster_commands.h"
+#include "mqtt/operations/admin/host.h"
 
 namespace skald::actors {
 

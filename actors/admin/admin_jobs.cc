@@ -6,11 +6,11 @@
 #include "actors/messages/admin.h"
 #include "actors/sink/sinks.h"
 #include "actors/sql/sql_connection.h"
-#include "mqtt/admin/login_trial.h"
-#include "mqtt/admin/operations/chart.h"
-#include "mqtt/admin/operations/debugging.h"
-#include "mqtt/admin/operations/maintenance.h"
-#include "mqtt/admin/own_operations.h"
+#include "mqtt/operations/admin/login_trial.h"
+#include "mqtt/operations/admin/operations/chart.h"
+#include "mqtt/operations/admin/operations/debugging.h"
+#include "mqtt/operations/admin/operations/maintenance.h"
+#include "mqtt/operations/admin/own_operations.h"
 
 namespace skald::actors {
 

@@ -13,7 +13,7 @@
 #include "actors/admin/set_up_thread.h"
 #include "actors/console/console_gateway.h"
 #include "actors/process/background.h"
-#include "mqtt/admin/ready.h"
+#include "mqtt/operations/admin/ready.h"
 
 namespace skald::actors {
 

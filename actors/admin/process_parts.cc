@@ -7,7 +7,7 @@
 #include "actors/loop/actor_stats.h"
 #include "actors/process/fail_points.h"
 #include "actors/process/logging.h"
-#include "mqtt/admin/operations/catalog.h"
+#include "mqtt/operations/admin/operations/catalog.h"
 
 namespace skald::actors {
 

@@ -8,8 +8,8 @@
 #include <map>
 
 #include "actors/state/node_state.h"
-#include "mqtt/admin/operations/debugging.h"
-#include "mqtt/admin/operations/maintenance.h"
+#include "mqtt/operations/admin/operations/debugging.h"
+#include "mqtt/operations/admin/operations/maintenance.h"
 
 namespace skald::actors {
 

@@ -4,7 +4,7 @@
 
 #include "actors/loop/envelope.h"
 #include "actors/messages/admin.h"
-#include "mqtt/admin/set_up_commands.h"
+#include "mqtt/operations/admin/set_up_commands.h"
 
 namespace skald::actors {
 

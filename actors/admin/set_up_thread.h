@@ -8,7 +8,7 @@
 #include "actors/process/background.h"
 #include "actors/state/blocking_ask.h"
 #include "actors/state/node_view.h"
-#include "mqtt/admin/blocking_calls.h"
+#include "mqtt/operations/admin/blocking_calls.h"
 
 namespace skald::actors {
 

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "mqtt/api/exchange.h"
+#include "mqtt/operations/api/exchange.h"
 
 namespace skald::api {
 

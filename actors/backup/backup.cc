@@ -12,9 +12,9 @@
 #include "config/base/hex.h"
 #include "kv/range/backup_file.h"
 #include "mqtt/access/records/command.h"
-#include "mqtt/admin/operations/edge.h"
-#include "mqtt/admin/operations/overview.h"
-#include "mqtt/admin/operations/ranges.h"
+#include "mqtt/operations/admin/operations/edge.h"
+#include "mqtt/operations/admin/operations/overview.h"
+#include "mqtt/operations/admin/operations/ranges.h"
 
 namespace skald::actors {
 

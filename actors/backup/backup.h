@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "config/base/result.h"
-#include "mqtt/admin/operations/question.h"
+#include "mqtt/operations/admin/operations/question.h"
 
 namespace skald::actors {
 

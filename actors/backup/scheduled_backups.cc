@@ -12,8 +12,8 @@
 #include "actors/process/shell_command.h"
 #include "config/keys.h"
 #include "mqtt/access/records/notes.h"
-#include "mqtt/admin/operations/overview.h"
-#include "mqtt/restore/restore.h"
+#include "mqtt/operations/admin/operations/overview.h"
+#include "mqtt/operations/restore/restore.h"
 
 namespace skald::actors {
 

@@ -16,8 +16,8 @@
 #include "actors/process/background.h"
 #include "actors/state/blocking_ask.h"
 #include "actors/state/node_state.h"
-#include "mqtt/admin/operations/backups.h"
 #include "mqtt/node/backup_schedule.h"
+#include "mqtt/operations/admin/operations/backups.h"
 
 namespace skald::actors {
 

@@ -20,12 +20,12 @@
 #include "actors/process/logging.h"
 #include "config/base/assert.h"
 #include "kv/host/requests.h"
-#include "mqtt/admin/loop/loop_queries.h"
-#include "mqtt/admin/operations/question.h"
 #include "mqtt/broker/definitions/file_edits.h"
 #include "mqtt/broker/streams/journal_calls.h"
 #include "mqtt/broker/wire/loop_codec.h"
 #include "mqtt/node/stores/ready.h"
+#include "mqtt/operations/admin/loop/loop_queries.h"
+#include "mqtt/operations/admin/operations/question.h"
 
 namespace skald::actors {
 

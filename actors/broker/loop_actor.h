@@ -22,9 +22,9 @@
 #include "actors/messages/loop.h"
 #include "actors/messages/sockets.h"
 #include "actors/state/node_view.h"
-#include "mqtt/admin/stats.h"
 #include "mqtt/broker/broker.h"
 #include "mqtt/broker/connections/handshake_queue.h"
+#include "mqtt/operations/admin/stats.h"
 
 namespace skald::actors {
 

@@ -14,11 +14,11 @@
 #include "kv/host/store_id.h"
 #include "kv/timing.h"
 #include "kv/wire/cluster_codec.h"
-#include "mqtt/admin/cluster_commands.h"
 #include "mqtt/broker/wire/earlier_epoch.h"
 #include "mqtt/broker/wire/loop_codec.h"
 #include "mqtt/connectors/sink/sink_list.h"
-#include "mqtt/problems/watch.h"
+#include "mqtt/operations/admin/cluster_commands.h"
+#include "mqtt/operations/problems/watch.h"
 
 namespace skald::actors {
 

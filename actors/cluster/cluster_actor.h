@@ -20,7 +20,7 @@
 #include "actors/state/node_state.h"
 #include "balancers/cluster/cluster.h"
 #include "mqtt/access/tenant/usage_exchange.h"
-#include "mqtt/admin/operations/question.h"
+#include "mqtt/operations/admin/operations/question.h"
 
 namespace skald::actors {
 

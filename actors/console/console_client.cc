@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "actors/console/console_system.h"
-#include "mqtt/admin/operations/admin_codec.h"
+#include "mqtt/operations/admin/operations/admin_codec.h"
 
 namespace skald::actors {
 

@@ -6,7 +6,7 @@
 #include <string>
 
 #include "config/base/result.h"
-#include "mqtt/admin/operations/debugging.h"
+#include "mqtt/operations/admin/operations/debugging.h"
 
 namespace skald::actors {
 

@@ -17,8 +17,8 @@
 #include "actors/console/console_system.h"
 #include "actors/net/admin_socket.h"
 #include "actors/process/log.h"
-#include "mqtt/admin/operations/admin_codec.h"
-#include "mqtt/admin/operations/debugging.h"
+#include "mqtt/operations/admin/operations/admin_codec.h"
+#include "mqtt/operations/admin/operations/debugging.h"
 
 namespace skald::actors {
 

@@ -26,7 +26,7 @@
 
 #include "actors/net/admin_socket.h"
 #include "config/base/result.h"
-#include "mqtt/admin/operations/question.h"
+#include "mqtt/operations/admin/operations/question.h"
 
 namespace skald::actors {
 

@@ -34,7 +34,7 @@
 #include <string_view>
 
 #include "actors/net/listening_socket.h"
-#include "mqtt/api/exchange.h"
+#include "mqtt/operations/api/exchange.h"
 
 namespace skald::actors::http {
 

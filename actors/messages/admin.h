@@ -7,7 +7,7 @@
 #include <string>
 
 #include "mqtt/access/records/command.h"
-#include "mqtt/admin/messages.h"
+#include "mqtt/operations/admin/messages.h"
 
 namespace skald::actors {
 

@@ -5,7 +5,7 @@
 
 #include "actors/process/clock.h"
 #include "mqtt/access/auth/confinement.h"
-#include "mqtt/admin/operations/json.h"
+#include "mqtt/operations/admin/operations/json.h"
 
 namespace skald::actors {
 

@@ -11,8 +11,8 @@
 
 #include "actors/client/own_streams.h"
 #include "actors/http/server.h"
-#include "mqtt/admin/operations/topics.h"
-#include "mqtt/api/api_handler.h"
+#include "mqtt/operations/admin/operations/topics.h"
+#include "mqtt/operations/api/api_handler.h"
 #include "mqtt/protocol/client/operator_client.h"
 
 namespace skald::actors {

@@ -8,7 +8,7 @@
 #include "actors/state/node_state.h"
 #include "config/base/release.h"
 #include "config/sinks.h"
-#include "mqtt/problems/watch.h"
+#include "mqtt/operations/problems/watch.h"
 #include "mqtt/state/journal/buffer.h"
 
 namespace skald::actors {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "actors/process/event_log.h"
-#include "mqtt/admin/stats.h"
+#include "mqtt/operations/admin/stats.h"
 
 namespace skald::actors {
 

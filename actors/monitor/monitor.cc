@@ -14,9 +14,9 @@
 #include "actors/process/clock.h"
 #include "actors/process/log_value.h"
 #include "config/base/assert.h"
-#include "mqtt/admin/health.h"
-#include "mqtt/admin/known_tenants.h"
-#include "mqtt/problems/watch.h"
+#include "mqtt/operations/admin/health.h"
+#include "mqtt/operations/admin/known_tenants.h"
+#include "mqtt/operations/problems/watch.h"
 #include "mqtt/state/journal/buffer.h"
 
 namespace skald::actors {

@@ -1,9 +1,9 @@
 // The monitor asks every loop and store for its stats once a second, and publishes them.
 //
 // There is one per node, pinned to a loop without clients. Each complete round of answers
-// (mqtt/admin/statistics.h) yields the metrics, the values of $SYS, the events about dropped
+// (mqtt/operations/admin/statistics.h) yields the metrics, the values of $SYS, the events about dropped
 // messages and disks, and the health state. The monitor also drives the list of problems
-// (mqtt/problems/watch.h), which waits for no round.
+// (mqtt/operations/problems/watch.h), which waits for no round.
 #pragma once
 
 #include <map>
@@ -29,14 +29,14 @@
 #include "actors/process/event_log.h"
 #include "actors/state/node_view.h"
 #include "mqtt/access/auth/token_uses.h"
-#include "mqtt/admin/node_readings.h"
-#include "mqtt/admin/operations/overview.h"
-#include "mqtt/admin/operations/topics.h"
-#include "mqtt/admin/statistics.h"
-#include "mqtt/admin/sys_topics.h"
-#include "mqtt/api/api_handler.h"
-#include "mqtt/api/cross_origin.h"
-#include "mqtt/api/turns.h"
+#include "mqtt/operations/admin/node_readings.h"
+#include "mqtt/operations/admin/operations/overview.h"
+#include "mqtt/operations/admin/operations/topics.h"
+#include "mqtt/operations/admin/statistics.h"
+#include "mqtt/operations/admin/sys_topics.h"
+#include "mqtt/operations/api/api_handler.h"
+#include "mqtt/operations/api/cross_origin.h"
+#include "mqtt/operations/api/turns.h"
 #include "mqtt/state/journal/buffer.h"
 
 namespace skald::actors {

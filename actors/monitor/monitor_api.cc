@@ -12,11 +12,11 @@
 #include "actors/process/log.h"
 #include "actors/process/logging.h"
 #include "config/toml_scan.h"
-#include "mqtt/admin/audit_log.h"
-#include "mqtt/admin/known_tenants.h"
-#include "mqtt/admin/operations/receipts.h"
-#include "mqtt/admin/operations/topics.h"
-#include "mqtt/admin/set_up_room.h"
+#include "mqtt/operations/admin/audit_log.h"
+#include "mqtt/operations/admin/known_tenants.h"
+#include "mqtt/operations/admin/operations/receipts.h"
+#include "mqtt/operations/admin/operations/topics.h"
+#include "mqtt/operations/admin/set_up_room.h"
 
 namespace skald::actors {
 

@@ -1,8 +1,8 @@
-// Takes the readings (mqtt/problems/readings.h) of the process: its disk, files and integrations.
+// Takes the readings (mqtt/operations/problems/readings.h) of the process: its disk, files and integrations.
 #pragma once
 
 #include "actors/state/node_state.h"
-#include "mqtt/problems/readings.h"
+#include "mqtt/operations/problems/readings.h"
 
 namespace skald::actors {
 

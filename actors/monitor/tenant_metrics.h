@@ -5,7 +5,7 @@
 #pragma once
 
 #include "actors/monitor/metric_families.h"
-#include "mqtt/admin/stats.h"
+#include "mqtt/operations/admin/stats.h"
 
 namespace skald::actors {
 

@@ -55,9 +55,9 @@
 #include "kv/timing.h"
 #include "mqtt/access/auth/load_directory.h"
 #include "mqtt/access/tenant/free_disk.h"
-#include "mqtt/admin/health.h"
 #include "mqtt/node/lifecycle.h"
-#include "mqtt/problems/watch.h"
+#include "mqtt/operations/admin/health.h"
+#include "mqtt/operations/problems/watch.h"
 #include "mqtt/state/journal/buffer.h"
 
 namespace skald::actors {

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "mqtt/admin/operations/ranges.h"
+#include "mqtt/operations/admin/operations/ranges.h"
 
 namespace skald::actors {
 

@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "mqtt/admin/operations/admin_codec.h"
+#include "mqtt/operations/admin/operations/admin_codec.h"
 
 namespace skald::actors {
 

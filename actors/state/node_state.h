@@ -50,10 +50,10 @@
 #include "mqtt/access/auth/directory.h"
 #include "mqtt/access/tenant/changes.h"
 #include "mqtt/access/tenant/outlook.h"
-#include "mqtt/admin/operations/backups.h"
-#include "mqtt/admin/operations/overview.h"
 #include "mqtt/broker/session/stuck_messages.h"
 #include "mqtt/node/state.h"
+#include "mqtt/operations/admin/operations/backups.h"
+#include "mqtt/operations/admin/operations/overview.h"
 #include "mqtt/setup/rules_in_force.h"
 #include "mqtt/state/retain/state_machine.h"
 

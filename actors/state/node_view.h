@@ -3,7 +3,7 @@
 
 #include "actors/process/entropy.h"
 #include "actors/state/node_state.h"
-#include "mqtt/admin/node.h"
+#include "mqtt/operations/admin/node.h"
 
 namespace skald::actors {
 

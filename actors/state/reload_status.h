@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "mqtt/admin/reload_outcome.h"
+#include "mqtt/operations/admin/reload_outcome.h"
 
 namespace skald::actors {
 

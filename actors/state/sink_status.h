@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "mqtt/admin/operations/integrations.h"
+#include "mqtt/operations/admin/operations/integrations.h"
 
 namespace skald::actors {
 

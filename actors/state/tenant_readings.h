@@ -4,7 +4,7 @@
 
 #include <mutex>
 
-#include "mqtt/admin/tenant_readings.h"
+#include "mqtt/operations/admin/tenant_readings.h"
 
 namespace skald::actors {
 

@@ -15,9 +15,9 @@
 #include "config/base/assert.h"
 #include "config/base/fail_point.h"
 #include "kv/timing.h"
-#include "mqtt/admin/store/store_commands.h"
 #include "mqtt/node/stores/inbox_peers.h"
 #include "mqtt/node/stores/record_writer.h"
+#include "mqtt/operations/admin/store/store_commands.h"
 
 namespace skald::actors {
 

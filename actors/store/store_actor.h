@@ -25,8 +25,8 @@
 #include "actors/state/node_view.h"
 #include "actors/store/flush_barrier.h"
 #include "actors/store/store_setup.h"
-#include "mqtt/admin/store/store_queries.h"
 #include "mqtt/node/stores/store_symptoms.h"
+#include "mqtt/operations/admin/store/store_queries.h"
 
 namespace skald::actors {
 

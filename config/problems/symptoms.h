@@ -1,5 +1,5 @@
 // Symptoms: the signs of trouble that one core has seen since it was last asked. Those that last
-// become problems (mqtt/problems/tracker.h).
+// become problems (mqtt/operations/problems/tracker.h).
 //
 // Bounds: each kind has kTenantsMax tenants, and each of those kSubjectsMax subjects. Further ones
 // are counted together, under the subject kOthers, once for each of kSubjectsMax causes. Texts are

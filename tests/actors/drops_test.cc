@@ -5,7 +5,7 @@
 #include <string>
 
 #include "actors/monitor/tenant_metrics.h"
-#include "mqtt/admin/sys_topics.h"
+#include "mqtt/operations/admin/sys_topics.h"
 
 namespace skald::actors::drops_test {
 

@@ -3,7 +3,7 @@
 #include "mqtt/access/auth/stored_user.h"
 #include "mqtt/access/records/notes.h"
 #include "mqtt/connectors/sink/metric_names.h"
-#include "mqtt/problems/watch.h"
+#include "mqtt/operations/problems/watch.h"
 #include "mqtt/setup/stored.h"
 #include "mqtt/state/dist/codec.h"
 #include "mqtt/state/dist/keys.h"

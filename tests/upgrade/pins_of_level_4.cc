@@ -10,7 +10,7 @@
 #include "mqtt/access/auth/stored_user.h"
 #include "mqtt/access/records/notes.h"
 #include "mqtt/connectors/bridge/topic_map.h"
-#include "mqtt/problems/watch.h"
+#include "mqtt/operations/problems/watch.h"
 #include "mqtt/protocol/publication_codec.h"
 #include "mqtt/setup/stored.h"
 #include "mqtt/state/dist/codec.h"

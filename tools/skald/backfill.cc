@@ -4,7 +4,7 @@
 #include <cstdio>
 
 #include "config/keys.h"
-#include "mqtt/admin/operations/json.h"
+#include "mqtt/operations/admin/operations/json.h"
 #include "mqtt/state/stream/start.h"
 #include "tools/skald/interrupts.h"
 #include "tools/skald/progress_bar.h"

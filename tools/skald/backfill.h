@@ -1,7 +1,7 @@
 // `skald ctl sink backfill`: asks for page after page, and tells how to continue if it must stop.
 #pragma once
 
-#include "mqtt/admin/operations/backfill.h"
+#include "mqtt/operations/admin/operations/backfill.h"
 #include "tools/skald/operator.h"
 
 namespace skald::tools {

@@ -9,9 +9,9 @@
 #include "actors/process/new_file.h"
 #include "config/keys.h"
 #include "kv/store/files.h"
-#include "mqtt/admin/operations/json.h"
-#include "mqtt/admin/operations/units.h"
-#include "mqtt/restore/restore.h"
+#include "mqtt/operations/admin/operations/json.h"
+#include "mqtt/operations/admin/operations/units.h"
+#include "mqtt/operations/restore/restore.h"
 
 namespace skald::tools {
 

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "config/base/result.h"
-#include "mqtt/admin/operations/question.h"
+#include "mqtt/operations/admin/operations/question.h"
 #include "tools/skald/operator.h"
 #include "tools/skald/remote_node.h"
 

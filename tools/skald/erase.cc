@@ -3,8 +3,8 @@
 #include <cstdio>
 
 #include "config/base/units.h"
-#include "mqtt/admin/operations/json.h"
-#include "mqtt/admin/operations/overview.h"
+#include "mqtt/operations/admin/operations/json.h"
+#include "mqtt/operations/admin/operations/overview.h"
 #include "tools/skald/set_up.h"
 
 namespace skald::tools {

@@ -1,7 +1,7 @@
 // `skald ctl erase`, and the wait for the nodes' files. Both return the exit code.
 #pragma once
 
-#include "mqtt/admin/operations/erasure.h"
+#include "mqtt/operations/admin/operations/erasure.h"
 #include "tools/skald/operator.h"
 
 namespace skald::tools {

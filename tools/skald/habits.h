@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "mqtt/admin/operations/descriptor.h"
+#include "mqtt/operations/admin/operations/descriptor.h"
 
 namespace skald::tools {
 

@@ -6,9 +6,9 @@
 #include "actors/process/entropy.h"
 #include "config/file.h"
 #include "config/keys.h"
-#include "mqtt/admin/operations/accounts.h"
-#include "mqtt/admin/operations/overview.h"
 #include "mqtt/connectors/mosquitto/dynamic_security.h"
+#include "mqtt/operations/admin/operations/accounts.h"
+#include "mqtt/operations/admin/operations/overview.h"
 #include "tools/skald/ctl.h"
 #include "tools/skald/set_up.h"
 

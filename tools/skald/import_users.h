@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "mqtt/access/auth/emqx_users.h"
-#include "mqtt/admin/operations/users.h"
+#include "mqtt/operations/admin/operations/users.h"
 #include "tools/skald/operator.h"
 
 namespace skald::tools {

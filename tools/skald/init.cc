@@ -15,7 +15,7 @@
 #include "config/file.h"
 #include "config/keys.h"
 #include "config/load.h"
-#include "mqtt/api/token_hash.h"
+#include "mqtt/operations/api/token_hash.h"
 #include "tools/skald/authority_folder.h"
 #include "tools/skald/certificates.h"
 #include "tools/skald/files.h"

@@ -8,7 +8,7 @@
 
 #include "actors/net/admin_socket.h"
 #include "config/base/coding.h"
-#include "mqtt/admin/operations/admin_codec.h"
+#include "mqtt/operations/admin/operations/admin_codec.h"
 #include "mqtt/protocol/codec/reasons.h"
 #include "tools/skald/ctl.h"
 

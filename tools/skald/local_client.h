@@ -10,7 +10,7 @@
 #include <string>
 
 #include "config/base/result.h"
-#include "mqtt/admin/operations/clients.h"
+#include "mqtt/operations/admin/operations/clients.h"
 #include "mqtt/protocol/client/client.h"
 
 namespace skald::tools {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "config/base/result.h"
-#include "mqtt/admin/operations/question.h"
+#include "mqtt/operations/admin/operations/question.h"
 
 namespace skald::tools {
 

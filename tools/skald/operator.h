@@ -1,6 +1,6 @@
 // The commands that `skald ctl` and `skald console` share. Each turns its arguments into an
 // admin::Question for the node, and prints the answer. They are generated from the table in
-// mqtt/admin/operations/descriptor.h.
+// mqtt/operations/admin/operations/descriptor.h.
 #pragma once
 
 #include <CLI/CLI.hpp>
@@ -9,7 +9,7 @@
 #include <string>
 
 #include "config/base/result.h"
-#include "mqtt/admin/operations/descriptor.h"
+#include "mqtt/operations/admin/operations/descriptor.h"
 #include "tools/skald/node_link.h"
 
 namespace skald::tools {

@@ -17,7 +17,7 @@
 #include <utility>
 
 #include "config/keys.h"
-#include "mqtt/admin/operations/overview.h"
+#include "mqtt/operations/admin/operations/overview.h"
 #include "tools/skald/ctl.h"
 
 namespace skald::tools {

@@ -33,7 +33,7 @@
 #include "mqtt/broker/session/configured_limits.h"
 #include "mqtt/connectors/sink/rule_chains.h"
 #include "mqtt/connectors/sink/shaper.h"
-#include "mqtt/restore/restore.h"
+#include "mqtt/operations/restore/restore.h"
 #include "tools/bench/cli.h"
 #include "tools/skald/cert.h"
 #include "tools/skald/console.h"

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "balancers/rebalance.h"
-#include "mqtt/admin/operations/maintenance.h"
-#include "mqtt/admin/operations/views.h"
+#include "mqtt/operations/admin/operations/maintenance.h"
+#include "mqtt/operations/admin/operations/views.h"
 
 namespace skald::tools {
 

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "mqtt/admin/operations/overview.h"
-#include "mqtt/admin/operations/recovery.h"
-#include "mqtt/admin/operations/views.h"
+#include "mqtt/operations/admin/operations/overview.h"
+#include "mqtt/operations/admin/operations/recovery.h"
+#include "mqtt/operations/admin/operations/views.h"
 #include "tools/skald/set_up.h"
 
 namespace skald::tools {

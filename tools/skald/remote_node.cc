@@ -11,10 +11,10 @@
 #include "config/base/free_by.h"
 #include "config/base/hex.h"
 #include "config/base/release.h"
-#include "mqtt/admin/operations/admin_codec.h"
-#include "mqtt/admin/operations/overview.h"
-#include "mqtt/admin/operations/ranges.h"
-#include "mqtt/api/api_handler.h"
+#include "mqtt/operations/admin/operations/admin_codec.h"
+#include "mqtt/operations/admin/operations/overview.h"
+#include "mqtt/operations/admin/operations/ranges.h"
+#include "mqtt/operations/api/api_handler.h"
 
 namespace skald::tools {
 namespace {

@@ -4,10 +4,10 @@
 #include <cstdio>
 #include <string>
 
-#include "mqtt/admin/operations/maintenance.h"
-#include "mqtt/admin/operations/overview.h"
-#include "mqtt/admin/operations/units.h"
-#include "mqtt/admin/operations/views.h"
+#include "mqtt/operations/admin/operations/maintenance.h"
+#include "mqtt/operations/admin/operations/overview.h"
+#include "mqtt/operations/admin/operations/units.h"
+#include "mqtt/operations/admin/operations/views.h"
 #include "tools/skald/progress_bar.h"
 
 namespace skald::tools {

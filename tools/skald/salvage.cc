@@ -8,9 +8,9 @@
 #include "config/keys.h"
 #include "kv/store/data_directory.h"
 #include "kv/store/overlay_file_system.h"
-#include "mqtt/admin/operations/views.h"
 #include "mqtt/node/salvage/salvage.h"
-#include "mqtt/restore/restore.h"
+#include "mqtt/operations/admin/operations/views.h"
+#include "mqtt/operations/restore/restore.h"
 
 namespace skald::tools {
 namespace {

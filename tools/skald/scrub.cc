@@ -4,10 +4,10 @@
 #include <map>
 
 #include "config/base/hex.h"
-#include "mqtt/admin/operations/json.h"
-#include "mqtt/admin/operations/maintenance.h"
-#include "mqtt/admin/operations/overview.h"
-#include "mqtt/admin/operations/views.h"
+#include "mqtt/operations/admin/operations/json.h"
+#include "mqtt/operations/admin/operations/maintenance.h"
+#include "mqtt/operations/admin/operations/overview.h"
+#include "mqtt/operations/admin/operations/views.h"
 #include "tools/skald/progress_bar.h"
 
 namespace skald::tools {

@@ -7,7 +7,7 @@
 #include "config/base/text.h"
 #include "config/file.h"
 #include "mqtt/access/auth/stored_user.h"
-#include "mqtt/admin/operations/json.h"
+#include "mqtt/operations/admin/operations/json.h"
 
 namespace skald::tools {
 

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "mqtt/admin/operations/receipts.h"
+#include "mqtt/operations/admin/operations/receipts.h"
 #include "tools/skald/operator.h"
 
 namespace skald::tools {

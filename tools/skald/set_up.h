@@ -1,7 +1,7 @@
 // `skald ctl diff` and `apply`, and the question before a command that would lose something.
 #pragma once
 
-#include "mqtt/admin/operations/set_up.h"
+#include "mqtt/operations/admin/operations/set_up.h"
 #include "tools/skald/operator.h"
 
 namespace skald::tools {

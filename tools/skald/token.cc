@@ -11,7 +11,7 @@
 #include "config/api_token.h"
 #include "config/base/hex.h"
 #include "config/keys.h"
-#include "mqtt/api/token_hash.h"
+#include "mqtt/operations/api/token_hash.h"
 
 namespace skald::tools {
 

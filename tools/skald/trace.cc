@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "config/keys.h"
-#include "mqtt/admin/operations/json.h"
-#include "mqtt/admin/operations/trace_view.h"
-#include "mqtt/admin/operations/views.h"
+#include "mqtt/operations/admin/operations/json.h"
+#include "mqtt/operations/admin/operations/trace_view.h"
+#include "mqtt/operations/admin/operations/views.h"
 #include "tools/skald/interrupts.h"
 
 namespace skald::tools {

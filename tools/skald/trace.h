@@ -4,7 +4,7 @@
 
 #include <cstdint>
 
-#include "mqtt/admin/operations/topics.h"
+#include "mqtt/operations/admin/operations/topics.h"
 #include "tools/skald/operator.h"
 
 namespace skald::tools {

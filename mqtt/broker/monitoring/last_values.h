@@ -1,7 +1,7 @@
 // The last sampled message of each client on each topic, on one loop.
 //
 // Owned by Traffic. It has only publishes that were allowed, so plans are tried on them
-// (mqtt/admin/operations/trial.h). The owners in the pool are tenant and client.
+// (mqtt/operations/admin/operations/trial.h). The owners in the pool are tenant and client.
 #pragma once
 
 #include <absl/functional/function_ref.h>

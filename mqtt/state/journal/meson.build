@@ -1,1 +1,1 @@
-journal_sources = files('buffer.cc')  # a part of the library of mqtt/problems
+journal_sources = files('buffer.cc')  # a part of the library of mqtt/operations/problems

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-#include "mqtt/admin/node.h"
+#include "mqtt/operations/admin/node.h"
 
 namespace skald::script {
 

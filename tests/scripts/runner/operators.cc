@@ -9,9 +9,9 @@
 
 #include "actors/monitor/tenant_metrics.h"
 #include "config/file.h"
-#include "mqtt/admin/known_tenants.h"
-#include "mqtt/admin/statistics.h"
-#include "mqtt/api/api_handler.h"
+#include "mqtt/operations/admin/known_tenants.h"
+#include "mqtt/operations/admin/statistics.h"
+#include "mqtt/operations/api/api_handler.h"
 #include "tools/skald/node_link.h"
 
 namespace skald::script {

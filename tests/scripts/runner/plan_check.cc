@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "mqtt/access/records/state.h"
-#include "mqtt/admin/operations/catalog.h"
-#include "mqtt/admin/operations/descriptor.h"
-#include "mqtt/admin/operations/json.h"
+#include "mqtt/operations/admin/operations/catalog.h"
+#include "mqtt/operations/admin/operations/descriptor.h"
+#include "mqtt/operations/admin/operations/json.h"
 #include "tests/scripts/runner/filters.h"
 
 namespace skald::script {

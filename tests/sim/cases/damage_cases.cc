@@ -5,7 +5,7 @@
 
 #include "balancers/cluster/cluster.h"
 #include "mqtt/node/stores/service.h"
-#include "mqtt/problems/watch.h"
+#include "mqtt/operations/problems/watch.h"
 #include "tests/sim/cases/cases.h"
 #include "tests/sim/nodes/site.h"
 

@@ -1,7 +1,7 @@
 #include "tests/sim/nodes/clocks_world.h"
 
-#include "mqtt/admin/node.h"
-#include "mqtt/problems/problem.h"
+#include "mqtt/operations/admin/node.h"
+#include "mqtt/operations/problems/problem.h"
 #include "tests/sim/nodes/lifetimes.h"
 
 namespace skald::sim {

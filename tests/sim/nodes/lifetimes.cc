@@ -1,6 +1,6 @@
 #include "tests/sim/nodes/lifetimes.h"
 
-#include "mqtt/admin/operations/catalog.h"
+#include "mqtt/operations/admin/operations/catalog.h"
 
 namespace skald::sim {
 namespace {

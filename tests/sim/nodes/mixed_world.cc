@@ -4,8 +4,8 @@
 #include <deque>
 #include <map>
 
-#include "mqtt/admin/operations/catalog.h"
 #include "mqtt/node/stores/inbox_replica.h"
+#include "mqtt/operations/admin/operations/catalog.h"
 #include "tests/sim/nodes/operator_requests.h"
 #include "tests/sim/nodes/rule_shell.h"
 

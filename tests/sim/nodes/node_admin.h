@@ -7,8 +7,8 @@
 #include <map>
 #include <optional>
 
-#include "mqtt/admin/dispatcher.h"
-#include "mqtt/admin/store/store_queries.h"
+#include "mqtt/operations/admin/dispatcher.h"
+#include "mqtt/operations/admin/store/store_queries.h"
 #include "tests/sim/nodes/node_view.h"
 
 namespace skald::sim {

@@ -7,10 +7,10 @@
 #include <map>
 #include <optional>
 
-#include "mqtt/admin/node_readings.h"
-#include "mqtt/admin/statistics.h"
 #include "mqtt/node/stores/store_symptoms.h"
-#include "mqtt/problems/watch.h"
+#include "mqtt/operations/admin/node_readings.h"
+#include "mqtt/operations/admin/statistics.h"
+#include "mqtt/operations/problems/watch.h"
 #include "mqtt/state/journal/buffer.h"
 #include "tests/sim/nodes/node_view.h"
 

@@ -2,7 +2,7 @@
 // the node's processes.
 #pragma once
 
-#include "mqtt/admin/node.h"
+#include "mqtt/operations/admin/node.h"
 #include "tests/sim/nodes/mqtt_node_parts.h"
 
 namespace skald::sim {

@@ -1,9 +1,9 @@
 #include "tests/sim/nodes/operator_requests.h"
 
-#include "mqtt/admin/node.h"
-#include "mqtt/admin/operations/catalog.h"
-#include "mqtt/admin/operations/descriptor.h"
-#include "mqtt/admin/operations/json.h"
+#include "mqtt/operations/admin/node.h"
+#include "mqtt/operations/admin/operations/catalog.h"
+#include "mqtt/operations/admin/operations/descriptor.h"
+#include "mqtt/operations/admin/operations/json.h"
 
 namespace skald::sim {
 

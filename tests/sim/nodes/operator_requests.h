@@ -6,7 +6,7 @@
 #include <map>
 #include <string>
 
-#include "mqtt/admin/operations/cluster_status.h"
+#include "mqtt/operations/admin/operations/cluster_status.h"
 #include "tests/sim/nodes/shop.h"
 
 namespace skald::sim {

@@ -1,7 +1,7 @@
 #include "tests/sim/nodes/problems_world.h"
 
 #include "mqtt/broker/streams/journal_calls.h"
-#include "mqtt/problems/problem.h"
+#include "mqtt/operations/problems/problem.h"
 #include "tests/sim/nodes/operator.h"
 
 namespace skald::sim {

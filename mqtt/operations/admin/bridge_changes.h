@@ -1,0 +1,18 @@
+// The effects of a step on the two sessions of a bridge, for run_set_up().
+#pragma once
+
+#include "mqtt/operations/admin/blocking_calls.h"
+#include "mqtt/operations/admin/node.h"
+#include "mqtt/setup/plan.h"
+
+namespace skald::admin {
+
+/// Says which messages the step would lose or leave behind; empty if none. Blocks while it asks for
+/// the bridge's session. Requires: the step is about a bridge.
+Result<std::string> loss_in_bridge(const setup::Step& step, BlockingCalls& calls);
+
+/// True if this node's routes lead to the bridge's session exactly as the step wants. Requires: the
+/// step adds or changes a bridge.
+bool is_collecting(const setup::Step& step, const Node& node);
+
+}  // namespace skald::admin
