@@ -37,7 +37,7 @@ struct ApiToken {
   std::string tenant{};  ///< the only tenant that the token reaches; empty: all, and the cluster
   std::vector<std::string> topics{};  ///< filters; empty unless has_topics()
   std::uint64_t expires_s = 0;        ///< since 1970; 0: never
-  bool is_person = false;  ///< it stands for a login through a proxy (mqtt/access/auth/operator_logins.h)
+  bool is_person = false;  ///< a login through a proxy (mqtt/access/auth/operator_logins.h)
   /// The wall time at which a person's token was signed; 0 if it does not tell. The API gives
   /// other tokens the time from which their tenant counts (mqtt/access/auth/creations.h).
   std::uint64_t signed_ms = 0;

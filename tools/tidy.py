@@ -131,7 +131,7 @@ RETIRED_NAMES = [
 # (rule, path pattern): why it is allowed there.
 EXCEPTIONS = {
     ("lock", "mqtt/protocol/publication.h"): "counts references to payloads that loops share",
-    ("lock", "mqtt/protocol/topic/counted.h"): "counts references to route snapshots that loops share",
+    ("lock", "mqtt/protocol/topic/counted.h"): "counts references to routes that loops share",
     ("hash-iteration", "kv/store/write_cache.cc"): "sorts the entries before it returns them",
     ("unreferenced", "*/__*__.py"): "Python finds them by their names",
     ("import-path", "tools/tidy.py"): "names the words it looks for",

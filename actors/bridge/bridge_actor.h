@@ -1,5 +1,5 @@
-// Does the I/O for one bridge, whose logic is in mqtt/connectors/bridge/bridge.h. It owns two connections and
-// a timer, and runs on the loop that all bridges share.
+// Does the I/O for one bridge, whose logic is in mqtt/connectors/bridge/bridge.h. It owns two
+// connections and a timer, and runs on the loop that all bridges share.
 //
 // The local connection is a socket pair whose other end the acceptor serves like a client. So the
 // node treats the bridge's session like any other.

@@ -1,5 +1,5 @@
-// Verifies passwords as scheduled by mqtt/access/auth/login_scheduler.h. Also dispatches token checks,
-// requests to HTTP services, and lookups in the database.
+// Verifies passwords as scheduled by mqtt/access/auth/login_scheduler.h. Also dispatches token
+// checks, requests to HTTP services, and lookups in the database.
 //
 // The authenticator runs on CAF's worker threads and does no slow work itself. Each hasher has its
 // own thread, because verifying a password takes tens of milliseconds and would delay other actors

@@ -1,8 +1,8 @@
 // The monitor asks every loop and store for its stats once a second, and publishes them.
 //
 // There is one per node, pinned to a loop without clients. Each complete round of answers
-// (mqtt/operations/admin/statistics.h) yields the metrics, the values of $SYS, the events about dropped
-// messages and disks, and the health state. The monitor also drives the list of problems
+// (mqtt/operations/admin/statistics.h) yields the metrics, the values of $SYS, the events about
+// dropped messages and disks, and the health state. The monitor also drives the list of problems
 // (mqtt/operations/problems/watch.h), which waits for no round.
 #pragma once
 

@@ -1,4 +1,5 @@
-// Takes the readings (mqtt/operations/problems/readings.h) of the process: its disk, files and integrations.
+// Takes the readings (mqtt/operations/problems/readings.h) of the process: its disk, files and
+// integrations.
 #pragma once
 
 #include "actors/state/node_state.h"

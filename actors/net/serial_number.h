@@ -1,8 +1,8 @@
 // The serial numbers of `skald cert`, which tell when a certificate was issued.
 //
 // Its validity does not tell that, because it is backdated. A node needs the time to know whether
-// a certificate is for an earlier user of the name (mqtt/access/auth/creations.h). The number has a mark,
-// that time, and 64 random bits; RFC 5280 4.1.2.2 allows 20 bytes.
+// a certificate is for an earlier user of the name (mqtt/access/auth/creations.h). The number has a
+// mark, that time, and 64 random bits; RFC 5280 4.1.2.2 allows 20 bytes.
 #pragma once
 
 #include <openssl/x509.h>

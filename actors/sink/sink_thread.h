@@ -1,5 +1,5 @@
-// Does the I/O for one sink, whose logic is in mqtt/connectors/sink/sink.h. It reads messages from the local
-// node through a socket pair, and sends them to the target.
+// Does the I/O for one sink, whose logic is in mqtt/connectors/sink/sink.h. It reads messages from
+// the local node through a socket pair, and sends them to the target.
 //
 // A sink has its own thread instead of an actor on a loop, because the targets' libraries block in
 // name lookups and at shutdown. So a hung target delays nothing else.

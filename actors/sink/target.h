@@ -1,5 +1,5 @@
-// The target of a sink: it takes one batch at a time and returns the outcome. mqtt/connectors/sink/ handles
-// batching, order and retries.
+// The target of a sink: it takes one batch at a time and returns the outcome. mqtt/connectors/sink/
+// handles batching, order and retries.
 //
 // Used by one thread; its calls block. After a failure, the target is replaced by a new instance.
 #pragma once

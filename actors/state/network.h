@@ -54,9 +54,9 @@ constexpr Port port_of(StoreKind kind) {
   return kind == StoreKind::inbox ? Port::inbox_store : Port::retain_store;
 }
 
-/// Returns the port of a delivery channel (mqtt/broker/wire/delivery_channel.h), which carries publishes
-/// to another node's clients, and the answers. On each node, channel N is served by loop N modulo
-/// the number of loops.
+/// Returns the port of a delivery channel (mqtt/broker/wire/delivery_channel.h), which carries
+/// publishes to another node's clients, and the answers. On each node, channel N is served by loop
+/// N modulo the number of loops.
 constexpr Port port_of_loop(std::uint16_t channel) {
   return static_cast<Port>(static_cast<std::uint16_t>(Port::loops) + channel);
 }

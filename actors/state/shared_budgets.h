@@ -1,5 +1,5 @@
-// The node's budgets of stored state (mqtt/access/tenant/storage_budgets.h) behind a lock, for all its
-// threads.
+// The node's budgets of stored state (mqtt/access/tenant/storage_budgets.h) behind a lock, for all
+// its threads.
 #pragma once
 
 #include <mutex>

@@ -1,5 +1,5 @@
-// A thread-safe table of in-memory sessions (mqtt/state/inbox/in_memory_sessions.h). Each CONNECT and
-// each end of a connection holds its lock for less than a microsecond.
+// A thread-safe table of in-memory sessions (mqtt/state/inbox/in_memory_sessions.h). Each CONNECT
+// and each end of a connection holds its lock for less than a microsecond.
 #pragma once
 
 #include <mutex>

@@ -1,4 +1,5 @@
-// The node's table of receivers (mqtt/broker/dispatch/receivers.h), shared between the loops' threads.
+// The node's table of receivers (mqtt/broker/dispatch/receivers.h), shared between the loops'
+// threads.
 //
 // Loops and the dist store change the table under a lock, for less than a microsecond each time. A
 // loop matches on its own snapshot. It checks the version with one atomic load per read burst, and

@@ -1,5 +1,5 @@
-// The actor that runs one store of this node (mqtt/node/stores/service.h) and does its I/O. It has its
-// own event loop, which serves no sockets.
+// The actor that runs one store of this node (mqtt/node/stores/service.h) and does its I/O. It has
+// its own event loop, which serves no sockets.
 //
 // It feeds messages, frames and timer ticks to the store's core, and carries out the core's output
 // (Ready). Log writes go to the disk thread (log_writer.h), slow work goes to Background, and

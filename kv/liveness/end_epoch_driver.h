@@ -1,9 +1,10 @@
 // Tells all ranges of the given stores that a liveness epoch has ended. Retries until the ranges
 // that have confirmed this cover the whole key space.
 //
-// A pure core, used by mqtt/node/stores/epoch_ends.h. A range's confirmation counts for all keys that
-// the range held when it applied the command. If the range splits later, both halves know that the
-// epoch has ended. A new driver starts from scratch, which is safe because EndEpoch is idempotent.
+// A pure core, used by mqtt/node/stores/epoch_ends.h. A range's confirmation counts for all keys
+// that the range held when it applied the command. If the range splits later, both halves know that
+// the epoch has ended. A new driver starts from scratch, which is safe because EndEpoch is
+// idempotent.
 #pragma once
 
 #include <cstdint>

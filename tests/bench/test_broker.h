@@ -1,9 +1,9 @@
 // A trivial broker with injectable faults, for testing the checks of `skald bench`. It has one
 // thread, uses poll(), and keeps a session only as long as its connection.
 //
-// It uses mqtt/protocol/codec, while the load generator has its own encoder and decoder, so the two check
-// each other. It supports only exact filters and filters that end in '#', each with an optional
-// "$share/<group>/" prefix.
+// It uses mqtt/protocol/codec, while the load generator has its own encoder and decoder, so the two
+// check each other. It supports only exact filters and filters that end in '#', each with an
+// optional "$share/<group>/" prefix.
 #pragma once
 
 #include <poll.h>

@@ -180,7 +180,8 @@ class PlantTest(unittest.TestCase):
     def test_their_guards_exist(self):
         known = set()
         for path in ("kv/raft/guards.h", "kv/range/guards.h", "mqtt/broker/loop/guards.h",
-                     "mqtt/broker/wire/guards.h", "mqtt/state/queue/guards.h", "mqtt/state/process_guards.h"):
+                     "mqtt/broker/wire/guards.h", "mqtt/state/queue/guards.h",
+                     "mqtt/state/process_guards.h"):
             with open(os.path.join(ROOT, path), encoding="utf-8") as file:
                 known |= set(re.findall(r"  X\((\d+),", file.read()))
         for name, planted in plants.PLANTS.items():

@@ -1,9 +1,9 @@
 // Fuzzes the decoder with a stream of packets. The first input byte selects the MQTT version, the
 // sender (client or server), and the chunk size in which the stream arrives.
 //
-// Each frame must pass judge() of tests/mqtt/protocol/codec/oracle.h. The frame boundaries must be the same
-// whether the stream arrives whole, in fixed chunks, or in exactly the amounts that next_frame()
-// asks for.
+// Each frame must pass judge() of tests/mqtt/protocol/codec/oracle.h. The frame boundaries must be
+// the same whether the stream arrives whole, in fixed chunks, or in exactly the amounts that
+// next_frame() asks for.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>

@@ -49,7 +49,8 @@ sabotage_dependencies = [range_sabotage, tenant_sabotage, retain_sabotage, broke
   linearizable]
 sabotage_cases = static_library('sabotage_cases', case_sources, cpp_args: '-O1',
   dependencies: sabotage_dependencies, build_by_default: false)
-sabotage = executable('sabotage', files('sabotage.cc', '../../mqtt/broker/wire/delivery_channel.cc'),
+sabotage = executable('sabotage',
+  files('sabotage.cc', '../../mqtt/broker/wire/delivery_channel.cc'),
   queue_sources, stream_sources, inbox_sources, sim_sources, sim_mqtt_sources, route_sources,
   sim_world_sources,
   raft_script_sources, budget_sources, balancers_sources, gossip_sources, lifecycle_sources,

@@ -1,8 +1,8 @@
 // The few packets that the load generator sends and receives, and a scanner for incoming bytes.
 //
-// This code deliberately does not use the broker's encoder and decoder (mqtt/protocol/codec), so that the
-// same mistake on both sides cannot cancel out. It validates only the fields that it needs. The
-// PUBLISH path is inline and reads each header byte once.
+// This code deliberately does not use the broker's encoder and decoder (mqtt/protocol/codec), so
+// that the same mistake on both sides cannot cancel out. It validates only the fields that it
+// needs. The PUBLISH path is inline and reads each header byte once.
 #pragma once
 
 #include <cstdint>

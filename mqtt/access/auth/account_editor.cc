@@ -444,7 +444,8 @@ Status AccountEditor::delete_tenant(const std::string& name, bool forgets) {
   if (!table_.find(limits_key(name)).empty()) replace(limits_key(name), "");
   table_.scan(records::key_of(Kind::setting, "mute/"), {}, [&](std::string_view mute, auto) {
     if (mute.substr(mute.find('/', mute.find('/') + 1) + 1).starts_with(name + "/"))
-      changes_.push_back({records::key_of(Kind::setting, mute)});  // mqtt/operations/problems/mutes.h
+      // See mqtt/operations/problems/mutes.h.
+      changes_.push_back({records::key_of(Kind::setting, mute)});
     return true;
   });
   set_creation(table_, name, {}, {wall_ms_ + 1, forgets}, changes_);

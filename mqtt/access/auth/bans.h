@@ -1,4 +1,5 @@
-// Bans of client ids, users and networks, and the format of their records (mqtt/access/records/table.h).
+// Bans of client ids, users and networks, and the format of their records
+// (mqtt/access/records/table.h).
 //
 // Does no I/O. Checking a client id or user takes one look-up. Checking an address takes two
 // look-ups for each prefix length in use. The keys are:

@@ -1,4 +1,5 @@
-// The certificate with which a client has logged in, for mqtt/operations/problems/device_certificates.h.
+// The certificate with which a client has logged in, for
+// mqtt/operations/problems/device_certificates.h.
 #pragma once
 
 #include <cstddef>

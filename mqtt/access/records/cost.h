@@ -1,5 +1,5 @@
-// The memory and disk that a tenant is charged for its users and bans (mqtt/access/tenant/cost.h). Every
-// node keeps these records in both. Pure.
+// The memory and disk that a tenant is charged for its users and bans (mqtt/access/tenant/cost.h).
+// Every node keeps these records in both. Pure.
 #pragma once
 
 #include <string_view>

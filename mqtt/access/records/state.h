@@ -1,9 +1,9 @@
 // The replicated state of operators' records: the part of the dist range that is not routes.
 //
 // State does no I/O and does not interpret the values of records. It is owned by the range's state
-// machine (mqtt/node/stores/dist_machine.h). Records of Kind::own hold the version counters, and the
-// number and verdict of each node's last command. So a repeated or late command is not applied, and
-// cannot bring back a deleted user.
+// machine (mqtt/node/stores/dist_machine.h). Records of Kind::own hold the version counters, and
+// the number and verdict of each node's last command. So a repeated or late command is not applied,
+// and cannot bring back a deleted user.
 #pragma once
 
 #include <cstdint>

@@ -25,8 +25,8 @@ Result<config::TenantKey> find_limit(std::string_view name);
 /// the valid values.
 Result<std::int64_t> limit_value(config::TenantKey limit, std::string_view text);
 
-/// Returns the name of the record that stores a changed limit (mqtt/access/records/table.h). The record
-/// holds the new value as text.
+/// Returns the name of the record that stores a changed limit (mqtt/access/records/table.h). The
+/// record holds the new value as text.
 std::string record_name(std::string_view tenant, std::string_view limit);
 /// Parses the changes from their records. Skips limits and values that this release does not
 /// understand.

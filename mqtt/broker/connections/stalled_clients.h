@@ -1,5 +1,5 @@
-// Finds connected clients that no longer get messages (mqtt/broker/session/stall_watch.h). Each is logged
-// once, and counted while it is stalled.
+// Finds connected clients that no longer get messages (mqtt/broker/session/stall_watch.h). Each is
+// logged once, and counted while it is stalled.
 //
 // A part of the loop's broker.
 #pragma once

@@ -1,5 +1,5 @@
-// The connections' part in direct messages (mqtt/state/inbox/receipt.h): it sends those of transient
-// sessions and reports their outcomes, and it catches the answers of all clients.
+// The connections' part in direct messages (mqtt/state/inbox/receipt.h): it sends those of
+// transient sessions and reports their outcomes, and it catches the answers of all clients.
 //
 // A part of the loop's broker. An answer is a publish on the message's Response Topic, on the
 // connection that was sent the message. So no other client can forge it.

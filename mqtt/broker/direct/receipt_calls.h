@@ -1,5 +1,5 @@
-// Sends direct messages (mqtt/state/inbox/receipt.h) for operators, reads their receipts, and cancels
-// them.
+// Sends direct messages (mqtt/state/inbox/receipt.h) for operators, reads their receipts, and
+// cancels them.
 //
 // A part of the loop's broker. A caller that waits asks the range again and again: at once for the
 // first kQuickAsks times, and then on each tick. So the range keeps nothing for it.

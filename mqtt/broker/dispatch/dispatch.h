@@ -186,7 +186,8 @@ class Dispatch {
   void receive(wire::DeliveryItemView& item, const RemotePublisher& publisher, mqtt::TimeMs now_ms);
   /// Sets the unresponsive nodes. Members of shared groups on them are chosen last.
   void set_silent(std::vector<NodeId> nodes) { silent_nodes_ = std::move(nodes); }
-  /// Sets the cluster's sinks and bridges (mqtt/connectors/sink/sink_list.h). Others get no publishes.
+  /// Sets the cluster's sinks and bridges (mqtt/connectors/sink/sink_list.h). Others get no
+  /// publishes.
   void set_sinks(std::string list);
   /// True if the queue with this id belongs to a sink of type `mqtt`.
   bool is_of_rule(std::string_view tenant, std::string_view queue) const;

@@ -2,9 +2,9 @@
 // admission, and waits for receivers that are behind (stand_ins.h).
 //
 // A message that is refused for now, or whose author is banned or disabled, returns to its queue
-// for a pause, so it holds up only its own line (mqtt/state/queue/due_order.h). The pauses end early when
-// the author is admitted again. A message that can never pass, or whose author is deleted, is
-// dropped and counted.
+// for a pause, so it holds up only its own line (mqtt/state/queue/due_order.h). The pauses end
+// early when the author is admitted again. A message that can never pass, or whose author is
+// deleted, is dropped and counted.
 //
 // A part of the loop's broker. It loses nothing by forgetting a message, whose claim stays open.
 #pragma once

@@ -2,8 +2,9 @@
 // clients of this loop.
 //
 // A part of the loop's broker. Dispatch decides which nodes get a publication. The publication then
-// travels on this loop's delivery channel to each of those nodes (mqtt/broker/wire/delivery_channel.h). A
-// publish of QoS 1 or 2 is acknowledged once all of those nodes have passed it to their sessions.
+// travels on this loop's delivery channel to each of those nodes
+// (mqtt/broker/wire/delivery_channel.h). A publish of QoS 1 or 2 is acknowledged once all of those
+// nodes have passed it to their sessions.
 //
 // Batches follow the rules of the commit interval (kv/route/commit_interval.h) with a shorter
 // period, because a frame costs less than a commit.

@@ -2,8 +2,8 @@
 // last answer.
 //
 // A part of the loop's broker. Flow control bounds the number of client publishes here
-// (mqtt/broker/dispatch/back_pressure.h). The number of wills is bounded by those pending in the inbox
-// ranges.
+// (mqtt/broker/dispatch/back_pressure.h). The number of wills is bounded by those pending in the
+// inbox ranges.
 #pragma once
 
 #include "config/base/slots.h"

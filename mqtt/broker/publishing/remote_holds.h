@@ -1,6 +1,6 @@
 // Back-pressure between nodes. When a subscriber cannot keep up, its publishers on other nodes are
-// paused, just like local ones (mqtt/broker/dispatch/back_pressure.h). All other traffic between the nodes
-// continues.
+// paused, just like local ones (mqtt/broker/dispatch/back_pressure.h). All other traffic between
+// the nodes continues.
 //
 // A part of the loop's broker. It sends other nodes lists of the publishers that they must pause.
 // It also receives such lists, and pauses the local publishers on them. A list expires if it is not

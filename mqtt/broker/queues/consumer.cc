@@ -236,8 +236,9 @@ bool Consumer::tick(bool may_time_out) {
 
 void Consumer::leave(bool keeps_sent, QueueCalls::Answered answered) {
   if (!keeps_sent && !hand_overs_.empty()) {
-    // Send an extra Leave first, to warn a running backup (mqtt/node/stores/backup_pause.h). The Settle
-    // below removes messages from the queue, and leaves their only copy in the session's inbox.
+    // Send an extra Leave first, to warn a running backup (mqtt/node/stores/backup_pause.h). The
+    // Settle below removes messages from the queue, and leaves their only copy in the session's
+    // inbox.
     calls_.call(session_.tenant(), queue_,
                 queue::Leave{settlement_.consumer(), buffer_.taken_up_to(), true});
   }

@@ -27,8 +27,8 @@ class Consumer : public std::enable_shared_from_this<Consumer> {
   /// The state that the consumers of one connection share.
   struct Siblings {
     std::size_t buffered_bytes = 0;
-    /// The consumer that has a suspect to send alone (mqtt/state/queue/retries.h), or awaits its ack. The
-    /// others send nothing meanwhile. 0: none.
+    /// The consumer that has a suspect to send alone (mqtt/state/queue/retries.h), or awaits its
+    /// ack. The others send nothing meanwhile. 0: none.
     std::uint64_t sole_sender = 0;
     /// The jobs that the client has refused in its inbox, until a consumer knows one as its own.
     std::map<inbox::Seq, inbox::Message> refused;

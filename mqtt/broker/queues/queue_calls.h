@@ -32,7 +32,8 @@ class QueueCalls {
     };
   }
 
-  /// Sends `operation` to the queue `id` (mqtt/state/queue/names.h), and passes the result to `answered`.
+  /// Sends `operation` to the queue `id` (mqtt/state/queue/names.h), and passes the result to
+  /// `answered`.
   void call(std::string_view tenant, std::string_view id, queue::Operation operation,
             Answered answered = {});
   /// Builds a Join or a Declare; `may_found` says whether it may create the queue. Returns nullopt

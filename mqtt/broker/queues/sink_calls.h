@@ -1,5 +1,5 @@
-// Passes a sink's requests for its state to its queue (mqtt/state/queue/sink_state.h). A sink sends them
-// as publishes, which nobody else gets.
+// Passes a sink's requests for its state to its queue (mqtt/state/queue/sink_state.h). A sink sends
+// them as publishes, which nobody else gets.
 //
 // A part of the loop's broker. The queue applies a request after the acks that came before it, and
 // before those that follow its PUBACK. The answer to a read follows the retained messages of the

@@ -1,6 +1,7 @@
 // The only place where a loop compares what it wants to store with its tenant's room: the shares of
-// disk and memory (mqtt/access/tenant/storage_budgets.h), the pace of writes, and the configured totals of
-// queued bytes. It counts what is under way, because replicas charge only what they have applied.
+// disk and memory (mqtt/access/tenant/storage_budgets.h), the pace of writes, and the configured
+// totals of queued bytes. It counts what is under way, because replicas charge only what they have
+// applied.
 //
 // Owned by the LoopState. It has one account for each tenant that the loop has served.
 #pragma once

@@ -9,8 +9,8 @@
 // MQTT does not require that (5.0, 4.9). Otherwise the inbox of a client that never sends PUBCOMP
 // would grow with each connection.
 //
-// QoS 1 messages of shared groups (claims, mqtt/state/queue/types.h) use the same window, but have no
-// seq. They *borrow* a packet id, which is valid on this connection only. To make clashes rare,
+// QoS 1 messages of shared groups (claims, mqtt/state/queue/types.h) use the same window, but have
+// no seq. They *borrow* a packet id, which is valid on this connection only. To make clashes rare,
 // borrowed ids lie far from the ids that stored messages will need next. On a clash, the stored
 // message waits until its id is free.
 //

@@ -1,4 +1,5 @@
-// Keeps a sink's Births in its queue (mqtt/state/queue/sink_state.h), during one connection to its node.
+// Keeps a sink's Births in its queue (mqtt/state/queue/sink_state.h), during one connection to its
+// node.
 //
 // Invariant: the stored births are those before the oldest unacknowledged message, or include that
 // message. So a birth is stored after all earlier messages are acknowledged, and before it is

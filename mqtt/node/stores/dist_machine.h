@@ -1,4 +1,5 @@
-// The state machine of the dist range: routes (mqtt/state/dist/) and operators' records (mqtt/access/records/).
+// The state machine of the dist range: routes (mqtt/state/dist/) and operators' records
+// (mqtt/access/records/).
 //
 // The first bytes of a command or key tell whether it concerns routes or records. The dist range is
 // never split.

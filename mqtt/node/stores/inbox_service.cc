@@ -73,7 +73,8 @@ void InboxService::add_to(host::Announcement& announcement) {
 }
 
 /// Tells InMemorySessions which client ids have a stored session. These clients must get their
-/// session from the inbox range instead of a new in-memory one (mqtt/state/inbox/in_memory_sessions.h).
+/// session from the inbox range instead of a new in-memory one
+/// (mqtt/state/inbox/in_memory_sessions.h).
 void InboxService::on_started() {
   if (!store().options().alone) return;
   for (const auto& [id, range] : store().host()->ranges()) {

@@ -1,4 +1,5 @@
-// Takes the readings (mqtt/operations/problems/readings.h) that admin::Node has. Owned by the monitor.
+// Takes the readings (mqtt/operations/problems/readings.h) that admin::Node has. Owned by the
+// monitor.
 #pragma once
 
 #include <memory>

@@ -1,4 +1,5 @@
-// The parts of `usage` and `status` that come from the node's budgets (mqtt/access/tenant/outlook.h).
+// The parts of `usage` and `status` that come from the node's budgets
+// (mqtt/access/tenant/outlook.h).
 #pragma once
 
 #include <vector>

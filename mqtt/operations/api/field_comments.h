@@ -1,7 +1,9 @@
-// The comments of the fields of records (mqtt/operations/admin/operations/record.h), for the OpenAPI document.
+// The comments of the fields of records (mqtt/operations/admin/operations/record.h), for the
+// OpenAPI document.
 //
-// At build time, field_comments.py copies them from the headers of mqtt/operations/admin/operations/. A
-// comment stands behind its field after `///<`, or above it after `///`. Two phrases are special:
+// At build time, field_comments.py copies them from the headers of
+// mqtt/operations/admin/operations/. A comment stands behind its field after `///<`, or above it
+// after `///`. Two phrases are special:
 //
 //   one of "a", "b" or "c"   the closed set of its values. After the comment's last full stop, a
 //   One of kNames            constant or a call may stand for the list, and is left out of the text

@@ -60,7 +60,7 @@ struct Event {
   /// payload in it.
   std::string remote_text{};
   codec::UserProperties user_properties{};  ///< of a CONNACK
-  bool is_final = false;                    ///< of a negative ack: see mqtt/protocol/final_refusal.h
+  bool is_final = false;                    ///< of a negative ack (mqtt/protocol/final_refusal.h)
 
   std::string full_text() const {
     return remote_text.empty() ? why : why + " (" + remote_text + ")";

@@ -1,8 +1,8 @@
 // An operator's request, which the node carries out through an internal MQTT client. So it has the
 // same effect and cost as if any other client had sent it.
 //
-// This class does no I/O; mqtt/protocol/client/operator_client.h drives it. Times come from a monotonic
-// clock.
+// This class does no I/O; mqtt/protocol/client/operator_client.h drives it. Times come from a
+// monotonic clock.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,8 @@
 // Decodes SUBSCRIBE, SUBACK, UNSUBSCRIBE, UNSUBACK and the four publish acks (MQTT 5.0 sections 3.4
 // to 3.11).
 //
-// mqtt/protocol/topic checks the syntax of topic filters; here they only have to be non-empty strings.
+// mqtt/protocol/topic checks the syntax of topic filters; here they only have to be non-empty
+// strings.
 #include "mqtt/protocol/codec/decode_parts.h"
 #include "mqtt/protocol/topic/topic.h"
 

@@ -36,8 +36,8 @@ Status decode_route(std::string_view key, std::string_view value, Route& route);
 /// may name one.
 Status check_storable(const Route& route);
 
-/// The prefix that turns a route's key into that of its tombstone (mqtt/state/tombstones.h). It encodes
-/// an empty tenant and an empty filter, which no route has.
+/// The prefix that turns a route's key into that of its tombstone (mqtt/state/tombstones.h). It
+/// encodes an empty tenant and an empty filter, which no route has.
 const std::string& tombstone_prefix();
 
 /// The keys of a shared group's members share a prefix: tenant, filter, kind and group. Returns

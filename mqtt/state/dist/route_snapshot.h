@@ -1,8 +1,8 @@
 // The immutable routes of one range. Loops match publishes against them with a plain function call.
 //
 // Copying takes O(1). The state machine takes a snapshot after applying a batch of commands. The
-// store puts it into the node's table (mqtt/broker/dispatch/receivers.h), where any number of loops read
-// it. A cached match stays valid until version() changes for its tenant.
+// store puts it into the node's table (mqtt/broker/dispatch/receivers.h), where any number of loops
+// read it. A cached match stays valid until version() changes for its tenant.
 #pragma once
 
 #include <absl/functional/function_ref.h>

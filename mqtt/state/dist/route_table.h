@@ -2,8 +2,9 @@
 // liveness epoch.
 //
 // The table does no validation. The state machine checks each change, then applies it here and in
-// the store. Loops match publishes against snapshots of the table (mqtt/broker/dispatch/receivers.h). When
-// an epoch ends, the index finds its routes without a scan.
+// the store. Loops match publishes against snapshots of the table
+// (mqtt/broker/dispatch/receivers.h). When an epoch ends, the index finds its routes without a
+// scan.
 #pragma once
 
 #include <absl/container/btree_set.h>

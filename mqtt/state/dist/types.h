@@ -5,8 +5,8 @@
 //   sessions want the filter (mqtt/broker/dispatch/node_routes.h).
 // * InboxReceiver: a persistent session, connected or not.
 // * GroupReceiver: a connected member of `$share/<group>/<filter>`, for messages of QoS 0.
-// * QueueReceiver: the queue of a shared group (mqtt/state/queue/types.h), for all other messages; or
-//   a stream (mqtt/state/stream/types.h).
+// * QueueReceiver: the queue of a shared group (mqtt/state/queue/types.h), for all other messages;
+//   or a stream (mqtt/state/stream/types.h).
 // A route of the last three kinds carries an incarnation. Neither an add nor a removal affects a
 // newer route, so late retries do no harm.
 //

@@ -108,7 +108,8 @@ struct ErasureTarget {
   }
 };
 
-/// Asks the leader of the range with the key `from` for one step of mqtt/node/stores/erasure_search.h.
+/// Asks the leader of the range with the key `from` for one step of
+/// mqtt/node/stores/erasure_search.h.
 struct SearchQuestion {
   enum class For : std::uint8_t {
     sessions,  // of the target's clients and user

@@ -11,7 +11,8 @@
 // * outbox.cc: work to be carried out in other ranges
 // * presence.cc: events about connections
 // * rebuild.cc: restoring all of that from the records
-// * queue_calls.cc: calls to queues (mqtt/state/queue/machine.h) and streams (mqtt/state/stream/machine.h)
+// * queue_calls.cc: calls to queues (mqtt/state/queue/machine.h) and streams
+//   (mqtt/state/stream/machine.h)
 // * positions.cc: how far a session has read streams
 // * direct.cc: messages to one client, and their receipts
 //

@@ -345,8 +345,8 @@ struct Fed {
   void fields(auto& f) { f(name, incarnation, filter, route); }
 };
 
-/// An operation on the queue that has this name (mqtt/state/queue/names.h), or an Append to a partition
-/// of a stream. Always has a result.
+/// An operation on the queue that has this name (mqtt/state/queue/names.h), or an Append to a
+/// partition of a stream. Always has a result.
 struct QueueCall {
   Name name;
   queue::Operation operation;
@@ -414,7 +414,8 @@ struct LimitExpiry {
   void fields(auto& f) { f(name, expiry_s); }
 };
 
-/// An operation on the partition that has this name (mqtt/state/stream/names.h). Always has a result.
+/// An operation on the partition that has this name (mqtt/state/stream/names.h). Always has a
+/// result.
 struct StreamCall {
   Name name;
   stream::Operation operation;

@@ -39,8 +39,8 @@ inline bool is_valid_id(std::string_view id) {
   return parsed.ok() && parsed.shared() && !id.starts_with(topic::kQueue);
 }
 
-/// The queue in which a tenant's delayed messages wait (mqtt/protocol/topic/delayed.h). It counts as
-/// declared, but the first Append creates it, and it has no route and no members.
+/// The queue in which a tenant's delayed messages wait (mqtt/protocol/topic/delayed.h). It counts
+/// as declared, but the first Append creates it, and it has no route and no members.
 inline constexpr std::string_view kDelayedName = "$delayed";
 inline constexpr std::string_view kDelayedId = "$share/$delayed/$delayed/#";
 /// inbox_of(kDelayedId).

@@ -238,7 +238,8 @@ struct Fetched {
   bool was_overtaken = false;  ///< the beginning of the window had been erased
   std::uint64_t needs = 0;     ///< if not 0, the `max_bytes` that the next message needs
   std::uint64_t needs_ms = 0;  ///< that message's time of receipt
-  std::string messages{};      ///< each: varint offset | publication (mqtt/protocol/publication_codec.h)
+  /// Each: varint offset | publication (mqtt/protocol/publication_codec.h).
+  std::string messages{};
 
   void fields(auto& f) { f(result, rest, at_end, was_overtaken, needs, needs_ms, messages); }
 };

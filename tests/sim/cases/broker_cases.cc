@@ -1,5 +1,6 @@
 // Scripted cases for broker faults that random simulations rarely detect. A case that names a guard
-// fails if that safety check is switched off (mqtt/broker/loop/guards.h, mqtt/state/queue/guards.h).
+// fails if that safety check is switched off (mqtt/broker/loop/guards.h,
+// mqtt/state/queue/guards.h).
 #include <algorithm>
 #include <set>
 #include <string>

@@ -1,5 +1,5 @@
-// Scripted cases of shared groups and their queues (mqtt/state/queue/guards.h; docs/internals/design.md,
-// section 10). Each case ends by inspecting the stores.
+// Scripted cases of shared groups and their queues (mqtt/state/queue/guards.h;
+// docs/internals/design.md, section 10). Each case ends by inspecting the stores.
 #include <algorithm>
 #include <string>
 

@@ -1,5 +1,5 @@
-// Scripted cases of tries, pauses, ack timeouts and delayed messages (mqtt/state/queue/guards.h). The
-// world "workers" (tests/sim/nodes/workers_world.h) mixes them at random.
+// Scripted cases of tries, pauses, ack timeouts and delayed messages (mqtt/state/queue/guards.h).
+// The world "workers" (tests/sim/nodes/workers_world.h) mixes them at random.
 #include <vector>
 
 #include "tests/sim/cases/cases.h"

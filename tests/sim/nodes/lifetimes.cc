@@ -22,7 +22,8 @@ Micros Lifetimes::Thing::earliest() const {
 
 Micros Lifetimes::Thing::latest() const {
   if (may_be_late) return UINT64_MAX;
-  // A stream erases whole chunks, and each covers a sixteenth of its age (mqtt/state/stream/partition.h).
+  // A stream erases whole chunks, and each covers a sixteenth of its age
+  // (mqtt/state/stream/partition.h).
   const Micros chunk = kind == Kind::streamed ? lifetime_s * kSecond / 16 : 0;
   return by + lifetime_s * kSecond + chunk + slack;
 }

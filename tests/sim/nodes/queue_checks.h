@@ -1,5 +1,5 @@
-// Checks the queues of shared groups (mqtt/state/queue/) in the replicas of all running nodes. Each check
-// returns a description of the problem, or an empty string.
+// Checks the queues of shared groups (mqtt/state/queue/) in the replicas of all running nodes. Each
+// check returns a description of the problem, or an empty string.
 #pragma once
 
 #include <memory>

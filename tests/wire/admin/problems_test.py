@@ -49,8 +49,9 @@ def test_each_kind_comes_and_goes_with_its_cause():
     with Site(1) as site:
         kinds = {one["kind"] for one in site.ask("explain")["kinds"]}
     lacking = kinds - Witness.shown - kinds_in_scripts()
-    # The first takes a quarter of an hour; tests/mqtt/operations/problems has it in virtual time. The second
-    # needs wrong records with right checksums; tests/sim/cases/damage_cases.cc makes them.
+    # The first takes a quarter of an hour; tests/mqtt/operations/problems has it in virtual time.
+    # The second needs wrong records with right checksums; tests/sim/cases/damage_cases.cc makes
+    # them.
     check("SCENE" in os.environ or lacking == {"budget_fills_up", "replicas_differ"},
           f"never provoked: {lacking}")
 

@@ -1,5 +1,5 @@
-// One loop's parts of a trial (mqtt/operations/admin/operations/trial.h): first its samples of publishes,
-// whose number is bounded, and then its connected clients, as far as the time lasts.
+// One loop's parts of a trial (mqtt/operations/admin/operations/trial.h): first its samples of
+// publishes, whose number is bounded, and then its connected clients, as far as the time lasts.
 #pragma once
 
 #include <string>

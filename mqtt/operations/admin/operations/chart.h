@@ -1,4 +1,5 @@
-// The operation (operation.h) that reduces the past of a stream to a chart (mqtt/connectors/sink/chart.h).
+// The operation (operation.h) that reduces the past of a stream to a chart
+// (mqtt/connectors/sink/chart.h).
 #pragma once
 
 #include <cstdint>

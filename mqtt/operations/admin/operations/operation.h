@@ -15,7 +15,8 @@
 //   static std::string view(const A&, const ClusterStatus&);   the answer as text for people
 //
 // A command also needs a plan (docs/internals/plans.md), or it does not compile. Mostly that is a
-// function in mqtt/operations/admin/plans/. One that works in pages has its own parameter `dry_run`, and:
+// function in mqtt/operations/admin/plans/. One that works in pages has its own parameter
+// `dry_run`, and:
 //
 //   std::vector<Difference> effects(const A&) const;           what it has done so far
 //

@@ -5,7 +5,8 @@
 // them.
 //
 // The comment of each field is its description in the OpenAPI document, so write it for callers of
-// the API. mqtt/operations/api/field_comments.h tells how it names an example, or a closed set of values.
+// the API. mqtt/operations/api/field_comments.h tells how it names an example, or a closed set of
+// values.
 #pragma once
 
 #include <cstdint>

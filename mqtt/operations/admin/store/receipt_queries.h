@@ -9,8 +9,8 @@
 
 namespace skald::admin {
 
-/// Searches by hash bytes (mqtt/state/inbox/keys.h), because no split divides one. A position is such a
-/// byte, and the position within it.
+/// Searches by hash bytes (mqtt/state/inbox/keys.h), because no split divides one. A position is
+/// such a byte, and the position within it.
 inline Part list_receipts(stores::Service& service, const ListReceipts& question,
                           const std::string& resume) {
   // A step is the work for one client with short names, which takes about a microsecond.

@@ -1,6 +1,6 @@
 // Tests shared groups in the inbox state machine: handing QoS 2 messages from a group's queue to a
-// member's session, removing members, and hosting the range's queues. tests/mqtt/state/queue tests the
-// queues themselves.
+// member's session, removing members, and hosting the range's queues. tests/mqtt/state/queue tests
+// the queues themselves.
 #include <boost/test/unit_test.hpp>
 
 #include "mqtt/state/queue/block.h"

@@ -1,6 +1,6 @@
-// A naive implementation of the rules in mqtt/state/inbox/types.h, for comparison with the real state
-// machine. It does not predict incarnation or intent numbers: it copies them from the real replies,
-// and checks that they grow. Effects are reported as lines of text.
+// A naive implementation of the rules in mqtt/state/inbox/types.h, for comparison with the real
+// state machine. It does not predict incarnation or intent numbers: it copies them from the real
+// replies, and checks that they grow. Effects are reported as lines of text.
 #pragma once
 
 #include <cstdint>
@@ -83,7 +83,8 @@ class Model {
   void run(const Tick& tick);
   void run(const EndEpoch& end);
   void run(const OutboxDone& done);
-  // Queues and streams have models of their own, in tests/mqtt/state/queue and tests/mqtt/state/stream.
+  // Queues and streams have models of their own, in tests/mqtt/state/queue and
+  // tests/mqtt/state/stream.
   void run(const StreamCall&) { SKALD_ASSERT(false); }
   void run(const Advance&) { SKALD_ASSERT(false); }
   void run(const QueueCall&) { SKALD_ASSERT(false); }

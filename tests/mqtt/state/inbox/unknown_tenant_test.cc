@@ -1,5 +1,6 @@
-// A node knows a tenant by its entry in a range's usage (mqtt/operations/admin/known_tenants.h), and such an
-// entry is never removed. So an operator's command for a mistyped tenant must leave none.
+// A node knows a tenant by its entry in a range's usage (mqtt/operations/admin/known_tenants.h),
+// and such an entry is never removed. So an operator's command for a mistyped tenant must leave
+// none.
 #include <boost/test/unit_test.hpp>
 
 #include "mqtt/state/queue/names.h"

@@ -1,5 +1,5 @@
-// Tests what a failed delivery costs (mqtt/state/queue/retries.h), operations on single messages, and the
-// queue of delayed messages.
+// Tests what a failed delivery costs (mqtt/state/queue/retries.h), operations on single messages,
+// and the queue of delayed messages.
 #include "mqtt/state/queue/retries.h"
 
 #include <boost/test/unit_test.hpp>

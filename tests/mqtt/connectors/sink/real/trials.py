@@ -284,7 +284,8 @@ def trickle(target):
 
 
 def trials_of_targets():
-    from tests.mqtt.connectors.sink.real import recipes  # it needs a package that only ./dev sinks installs
+    # It needs a package that only ./dev sinks installs.
+    from tests.mqtt.connectors.sink.real import recipes
     usual = {"bad": bad, "hang": hang, "kills": kills}
     of_lines = {"recipes": recipes.line_store, "kills": fewer_kills}
     return {Http: usual, Postgresql: {**usual, "speed": speed, "trickle": trickle},
