@@ -12,6 +12,15 @@
 namespace skald::actors::rpc_test {
 namespace {
 
+/// The network's clock moves in ticks, so the silence is 0 from an answer until the next tick.
+void await_answer(const RpcNode& node, NodeId from) {
+  const auto deadline = std::chrono::steady_clock::now() + kLong;
+  while (node.network->silent_us(from) != 0) {
+    BOOST_REQUIRE(std::chrono::steady_clock::now() < deadline);
+    std::this_thread::yield();
+  }
+}
+
 BOOST_AUTO_TEST_SUITE(rpc)
 
 BOOST_FIXTURE_TEST_CASE(frames_arrive_in_order, RpcWorld) {
@@ -33,7 +42,7 @@ BOOST_FIXTURE_TEST_CASE(frames_arrive_in_order, RpcWorld) {
     BOOST_REQUIRE(frames.size() == kFrames);
     for (std::size_t i = 0; i < kFrames; ++i) BOOST_REQUIRE(frames[i] == std::to_string(i));
   }
-  BOOST_TEST(a.network->silent_us(NodeId{2}) < 1'000'000U);
+  await_answer(a, NodeId{2});
   const PeerStats stats = a.network->stats().at(0);
   BOOST_TEST(stats.channels[1].frames_sent == kFrames);
   BOOST_TEST(stats.channels[0].frames_received == kFrames);
@@ -231,7 +240,7 @@ BOOST_FIXTURE_TEST_CASE(a_third_node_stands_in_for_a_broken_link, RpcWorld) {
   BOOST_REQUIRE(b.heard->wait_frames(1));
   BOOST_TEST((b.heard->take_frames() == std::vector{large}));
   BOOST_REQUIRE(a.heard->wait_frames(1));
-  BOOST_TEST(a.network->silent_us(NodeId{2}) < 1'000'000U);
+  await_answer(a, NodeId{2});
   relay.hold(false);
   BOOST_REQUIRE(a.heard->wait_changes({true, true, false, true, false, true}));
 }
