@@ -1,4 +1,5 @@
 # A real node over sockets. Loopback and free ports only; every case counts.
+# Files that need only clients from other registries are run by ./dev clients and ./dev api-client.
 wire_tests = {
   'protocol': ['protocol_test', 'connect_test', 'connect_variants_test', 'qos_flows_test',
                'subscribing_test', 'pipelining_test', 'before_disconnect_test', 'admission_test',
@@ -34,14 +35,13 @@ wire_tests = {
   'admin': ['ctl_test', 'ctl_commands_test', 'console_test', 'trace_test', 'monitor_test',
             'topics_page_test', 'flows_page_test', 'fleet_page_test',
             'backends_test', 'traffic_test', 'story_test', 'support_page_test', 'ctl_url_test',
-            'api_test', 'https_test', 'openapi_test', 'roles_test', 'page_test', 'actors_test',
+            'api_test', 'https_test', 'roles_test', 'page_test', 'actors_test',
             'declared_queues_test', 'tenant_tokens_test', 'cleaning_test', 'usage_test',
             'retries_test', 'delayed_test', 'receipts_test', 'journal_test', 'erase_test',
             'send_many_test', 'operator_logins_test', 'drops_test', 'floods_test',
             'bounds_test', 'reused_names_test', 'origins_test'],
-  'clients': ['stock_test', 'transports_test', 'browser_test', 'client_patterns_test',
-              'workers_test', 'clouds_test', 'applications_test', 'psk_clients_test',
-              'guide_test'],
+  'clients': ['stock_test', 'transports_test', 'client_patterns_test', 'workers_test',
+              'applications_test', 'psk_clients_test', 'guide_test'],
   'streams': ['streams_test', 'history_test', 'replay_clients_test', 'changes_test'],
   'bridges': ['bridge_test', 'bridge_interop_test', 'psk_bridge_test'],
   'distance': ['network_test', 'thin_links_test', 'far_nodes_test', 'lost_site_test'],
