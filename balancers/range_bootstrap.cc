@@ -101,14 +101,6 @@ BootstrapPlan without_seeds() {
       "true on one node, or name the first nodes in cluster.seed_endpoints");
 }
 
-/// Waits for an old cluster, because a node of the previous release also tells a low level for a
-/// moment after its start.
-BootstrapPlan join(const Introduction& member) {
-  if (member.level >= kOldestLevel) return {Action::kJoin, member.cluster, {}, {}};
-  return wait("the cluster of " + member.name + " has level " + std::to_string(member.level) +
-              ", but " + kOldLevelAdvice);
-}
-
 BootstrapPlan stay(const BootstrapView& view) {
   BootstrapPlan plan{Action::kStay, view.self.cluster, {}, {}};
   for (const Peer& peer : view.peers) {
@@ -129,7 +121,8 @@ BootstrapPlan range_bootstrap(const BootstrapView& view) {
   const Introduction& self = view.self;
   if (settled(self) || (self.cluster && !view.clustered)) return stay(view);
   if (!view.clustered) return {Action::kFound, {}, {}, {}};
-  if (const Introduction* there = cluster_to_join(view)) return join(*there);
+  if (const Introduction* there = cluster_to_join(view))
+    return {Action::kJoin, there->cluster, {}, {}};
   if (self.is_edge) return wait("this edge node waits for contact with a node of the cluster");
   for (const Peer& peer : view.peers) {
     if (!peer.says.bootstrap || !is_recent(view, peer)) continue;

@@ -128,7 +128,7 @@ std::optional<BridgeAddress> parse_bridge_address(std::string_view text, bool tl
   // A login or a query is refused, because it tends to hold secrets, and addresses are logged.
   const auto is_plain = [](char c) { return c > ' ' && c < 0x7F && c != '?' && c != '#'; };
   const std::optional<Url> url = parse_url(std::string(text));
-  // libcurl also takes an empty login and further slashes. Nodes of level 3 would refuse those.
+  // libcurl also takes an empty login and further slashes. The previous release refuses those.
   const char first = text.size() > text.find("//") + 2 ? text[text.find("//") + 2] : '/';
   if (!url || !(url->user + url->password).empty() || !is_host(url->hosts[0].host) ||
       !std::ranges::all_of(text, is_plain) || first == '/' || first == '@' || first == ':')

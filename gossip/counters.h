@@ -31,7 +31,7 @@ struct Counters {
     bool operator==(const Seen&) const = default;
   };
 
-  std::uint64_t at_start = 0;  ///< the count at process start; 0 if the release has no counters
+  std::uint64_t at_start = 0;  ///< the count at process start; 0 if the node announces none
   std::uint64_t count = 0;
   std::map<NodeId, Seen> seen;
   Standing standing = Standing::current;  ///< stored, but not sent

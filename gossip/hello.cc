@@ -4,15 +4,15 @@
 
 #include "config/base/hex.h"
 #include "gossip/guards.h"
-#include "kv/timing.h"
 
 namespace skald::gossip {
 namespace {
 
-/// The difference between the clocks in ms; 0 if their hello is too old for a comparison.
-std::uint64_t apart(const Hello& ours, const Hello& theirs) {
-  if (theirs.clock_ms == 0) return 0;
-  return std::max(ours.clock_ms, theirs.clock_ms) - std::min(ours.clock_ms, theirs.clock_ms);
+bool are_too_far_apart(const Hello& ours, const Hello& theirs) {
+  // The release before the previous one speaks kOldestProtocol, too. Only it also offers less.
+  static_assert(kOldestProtocol == 8, "the ordinary comparison suffices now");
+  if (std::min(ours.oldest_protocol, theirs.oldest_protocol) < kOldestProtocol) return true;
+  return theirs.protocol < ours.oldest_protocol || ours.protocol < theirs.oldest_protocol;
 }
 
 Verdict refuse(std::string reason) { return {Verdict::Kind::refuse, std::move(reason)}; }
@@ -40,7 +40,7 @@ Verdict judge_node(const Hello& ours, const Hello& theirs, const Acquaintance& k
                   ", that of this node " + std::to_string(ours.time_scale) +
                   "; to change it, stop all nodes first");
   }
-  if (theirs.protocol < ours.oldest_protocol || ours.protocol < theirs.oldest_protocol) {
+  if (are_too_far_apart(ours, theirs)) {
     return refuse("its version " + theirs.version + " and " + ours.version +
                   " of this node are too far apart; update one release at a time");
   }
@@ -52,7 +52,7 @@ Verdict judge_node(const Hello& ours, const Hello& theirs, const Acquaintance& k
                   "empty those of all older nodes, edge nodes too");
   }
   if (!known.forgery.empty()) return refuse(known.forgery);
-  const bool is_early = theirs.wall_ms != 0 && theirs.wall_ms < known.own_valid_from_ms;
+  const bool is_early = theirs.wall_ms < known.own_valid_from_ms;
   if (!is_early && !known.is_not_yet_valid) return {};
   Verdict verdict =
       refuse("the clock of " + (is_early ? theirs : ours).name + " precedes the certificate of " +
@@ -110,26 +110,10 @@ std::string judge_common_name(const std::string& certified, const Hello& theirs)
          " by its [cluster] env and [node] name";
 }
 
-std::vector<Difference> differences(const Hello& ours, const Hello& theirs) {
-  std::vector<Difference> found;
-  if (ours.accounts_digest != theirs.accounts_digest) {
-    found.push_back(
-        {"accounts",
-         "has other users, permissions or tenants than this node: clients are treated differently "
-         "on the two until their configurations agree"});
-  }
-  // Report the difference only if the peer's clock is ahead of ours. If it seems to be behind, its
-  // hello may merely have been delayed. Releases after 1.2.0 have `clock_wrong` instead, which does
-  // not take a pause for a wrong clock.
-  const bool is_ahead = theirs.wall_ms == 0 && theirs.clock_ms > ours.clock_ms;
-  const std::uint64_t ms = is_ahead ? apart(ours, theirs) : 0;
-  // A starting node takes the time of a running one, and StartClock reports the difference.
-  const bool takes_theirs = theirs.has_time && !ours.has_time;
-  if (!takes_theirs && ms > timing::kMaxClockDifferenceMs * ours.time_scale) {
-    found.push_back({"clock", "has a clock that is " + std::to_string(ms) +
-                                  " ms ahead of that of this node: set both by NTP"});
-  }
-  return found;
+std::string_view difference(const Hello& ours, const Hello& theirs) {
+  if (ours.accounts_digest == theirs.accounts_digest) return {};
+  return "has other users, permissions or tenants than this node: clients are treated differently "
+         "on the two until their configurations agree";
 }
 
 std::string describe(const Hello& hello) {

@@ -17,7 +17,7 @@ namespace skald::gossip {
 
 /// The version of the messages between nodes. A release speaks its own version and that of the
 /// previous release.
-inline constexpr std::uint32_t kProtocol = 8;
+inline constexpr std::uint32_t kProtocol = 9;
 inline constexpr std::uint32_t kOldestProtocol = 8;
 
 struct Hello {
@@ -37,7 +37,7 @@ struct Hello {
   std::uint64_t clock_ms = 0;
   // The network sets these four, too (mqtt/node/start_clock.h).
   bool has_time = false;              ///< `clock_ms` is the time of the cluster
-  std::uint64_t wall_ms = 0;          ///< the machine's raw wall clock; 0 from release 1.2.0
+  std::uint64_t wall_ms = 0;          ///< the machine's raw wall clock
   std::int64_t stored_ahead_ms = 0;   ///< the difference: at its start; with a time, at present
   bool is_clock_trusted = false;      ///< it was started with `--trust-clock`
   std::uint64_t accounts_digest = 0;  ///< digest of users, rights and tenants
@@ -95,13 +95,9 @@ std::string common_name(const std::string& env, const std::string& node);
 /// Returns an error message, or an empty string if it matches.
 std::string judge_common_name(const std::string& certified, const Hello& theirs);
 
-/// A difference between two nodes that does not prevent a connection, but that an operator should
-/// know of.
-struct Difference {
-  std::string_view topic;
-  std::string text;
-};
-std::vector<Difference> differences(const Hello& ours, const Hello& theirs);
+/// Describes a difference that does not prevent a connection, but that an operator should know of.
+/// Empty if there is none.
+std::string_view difference(const Hello& ours, const Hello& theirs);
 
 /// Names the node for the log: "node2 (1f00c4, 10.0.0.2:8900)".
 std::string describe(const Hello& hello);

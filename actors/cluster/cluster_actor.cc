@@ -16,7 +16,6 @@
 #include "kv/wire/cluster_codec.h"
 #include "mqtt/broker/wire/earlier_epoch.h"
 #include "mqtt/broker/wire/loop_codec.h"
-#include "mqtt/connectors/sink/sink_list.h"
 #include "mqtt/operations/admin/cluster_commands.h"
 #include "mqtt/operations/problems/watch.h"
 
@@ -114,10 +113,8 @@ void ClusterActor::close() {
 void ClusterActor::tick() {
   collect();
   tell_usage();
-  if (const auto rules = node_.tenant_rules.newer(rules_version_)) {
-    cluster_.gossip().set(sink::kListGossipKey, sink::list_of(*rules->options));
+  if (const auto rules = node_.tenant_rules.newer(rules_version_))
     lacks_ = setup::Runners::entry_of(*rules->options);
-  }
   exchange_lacks();
   node_.problems->gossip_with(cluster_);
   if (node_.state().is_leaving) cluster_.leave();

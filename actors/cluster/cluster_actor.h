@@ -92,7 +92,7 @@ class ClusterActor final : public Pinned, private cluster::Environment {
   cluster::Cluster cluster_;
   tenant::UsageExchange usage_exchange_;
   std::string lacks_;                // see setup::Runners
-  std::uint64_t rules_version_ = 0;  // of the configuration whose sinks were gossiped
+  std::uint64_t rules_version_ = 0;  // of the configuration that `lacks_` describes
   std::optional<Ticker> ticker_;
   caf::actor bootstrap_;
   std::vector<Balancer> balancers_;

@@ -302,15 +302,9 @@ void ConnectionManager::learn(const gossip::Hello& theirs) {
     hello_.counters = counters;
   });
   clock_.hear(theirs);
-  gossip::Hello now = hello_;
-  now.clock_ms = clock_.now_ms();
-  for (const gossip::Difference& one : differences(now, theirs)) {
-    // Warn only once for each node and kind of difference. Deduplicate by `one.topic`, because the
-    // text contains numbers that change with each hello.
-    if (is_news(std::to_string(theirs.node.value).append(one.topic), "")) {
-      log_warning("cluster: {} {}", describe(theirs), one.text);
-    }
-  }
+  const std::string_view text = difference(hello_, theirs);
+  if (!text.empty() && is_news(std::to_string(theirs.node.value) + " differs", ""))
+    log_warning("cluster: {} {}", describe(theirs), text);
 }
 
 bool ConnectionManager::is_news(const std::string& whom, const std::string& text) {

@@ -31,7 +31,7 @@ struct Hello {  # gossip/hello.h
   count @14 :UInt64;
   seen @15 :List(SeenCount);
   timeScale @16 :UInt32 = 1;
-  isSetBack @17 :Bool;  # only release 1.2.0 uses it
+  unused @17 :Bool;
   wallMs @18 :UInt64;
   storedAheadMs @19 :Int64;
   isClockTrusted @20 :Bool;

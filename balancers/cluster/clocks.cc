@@ -17,8 +17,6 @@ namespace {
 using gossip::TimeReading;
 
 constexpr Format kClockFormat{1, "comparison of clocks"};
-/// Releases that do not support this level know nothing of ClockMessage.
-constexpr std::uint32_t kLevelOfClocks = 4;
 /// Clocks that are further apart than this disagree.
 constexpr std::int64_t kOddUs = 5'000'000;
 /// A jump that did not count is a symptom for this long.
@@ -70,10 +68,7 @@ void Clocks::find_voters() {
   majority_ = voters.size() / 2 + 1;
   others_.clear();
   for (const range::StoreId voter : voters) {
-    const auto peer = states_.peers.all().find(node_of(voter));
-    const bool is_older =
-        peer != states_.peers.all().end() && peer->second.says.supported_level < kLevelOfClocks;
-    if (node_of(voter) != states_.self && !is_older) others_.push_back(node_of(voter));
+    if (node_of(voter) != states_.self) others_.push_back(node_of(voter));
   }
   std::erase_if(answers_, [this](auto& one) { return !std::ranges::count(others_, one.first); });
   const bool has_witnesses =

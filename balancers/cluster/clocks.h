@@ -58,7 +58,7 @@ class Clocks {
 
   const NodeStates& states_;
   Ready& ready_;
-  std::vector<NodeId> others_;  // the other voters, without those of a release that cannot answer
+  std::vector<NodeId> others_;  // the other voters
   bool votes_ = false;
   std::size_t majority_ = 1;
   std::optional<bool> has_witnesses_;

@@ -68,7 +68,7 @@ void Cluster::tick() {
     for (const auto& [node, peer] : peers_.all()) ready_.bootstrap->peers.push_back(peer);
   }
   if (has_news_ || now_us - introduced_us_ >= timing::kIntroduceUs) introduce();
-  if (!status_.cluster || refuses_old_level()) return;
+  if (!status_.cluster) return;
   // If this node was removed while offline, it finds out only when a peer refuses its connection.
   if (environment_.is_refused_as_removed() && SKALD_GUARD(Guard::kRefusalRemoves)) {
     learn_removals({{self_.node, self_.endpoint, self_.name}});
@@ -283,28 +283,6 @@ bool Cluster::fits_level(const Introduction& says) {
     note(Level::warning, gap(says, self_));
   }
   return false;
-}
-
-/// Ends this node if all ranges that it has heard of are below kOldestLevel. That can only happen
-/// to a member without replicas, because the data directory of any other is refused.
-bool Cluster::refuses_old_level() {
-  std::uint32_t level = 0;
-  for (const StoreKind store : kStoreKinds) {
-    for (const auto& [id, range] : landscapes_.ranges(store)) {
-      if (range.level >= kOldestLevel) return false;
-      level = std::max(level, range.level);
-    }
-  }
-  // A member tells of a raise before gossip does. But those of later releases never tell less.
-  const bool is_raised = std::ranges::any_of(peers_.all(), [this](const auto& peer) {
-    const Introduction& says = peer.second.says;
-    return peers_.is_member(says.node) && says.level == kOldestLevel &&
-           says.supported_level == kOldestLevel;
-  });
-  if (level == 0 || is_raised) return false;
-  status_.gives_up = true;
-  wait_for("the cluster has level " + std::to_string(level) + ", but " + kOldLevelAdvice);
-  return true;
 }
 
 Result<LevelVerdict> Cluster::check_level(std::uint64_t wanted) const {

@@ -109,7 +109,6 @@ class Cluster {
   void wait_for(std::string what);
   void introduce();
   bool fits_level(const Introduction& says);
-  bool refuses_old_level();
   std::string missing() const;
   bool ranges_have_voters() const;
   std::string lacks_for_seats() const;

@@ -86,10 +86,6 @@ std::string Rebuilds::own_obstacle() const {
       SKALD_GUARD(Guard::kRebuildsRare))
     return "it was rebuilt a short time ago, so its disk may be dying; node.rebuilds_per_day is " +
            std::to_string(own_.per_day);
-  for (const NodeId node : states_.peers.members_heard()) {
-    if (states_.entry_of(node, kDiskKey).empty())
-      return states_.peers.find(node).name + " does not scrub; it may have an older release";
-  }
   return states_.environment.disk_health().is_apart() ? why_not_aside() : "";
 }
 

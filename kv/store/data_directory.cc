@@ -351,7 +351,7 @@ Result<StoredClock> DataDirectory::read_clock() {
   if (!content) return content.error();
   std::istringstream words(unsealed(*content).value_or(""));
   std::string what, number;
-  // Release 1.2.0 knows only the first two.
+  // Older files end after `number`.
   words >> what >> number >> clock.doubt_until_ms >> clock.lag_ms;
   if (what == kClockWord && parse(number, clock.ahead_ms, 10)) return clock;
   return damage(file +

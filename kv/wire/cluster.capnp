@@ -32,7 +32,7 @@ struct Store {
   empty @1 :List(UInt64);  # ranges whose replicas wait for their first snapshot
   hasSlowDisk @2 :Bool;
   hasCaughtUp @3 :Bool;
-  loggedMibPerS @4 :UInt32 = 0xffffffff;  # a build without this field always spreads the leaders
+  loggedMibPerS @4 :UInt32 = 0xffffffff;
   freeDisk @5 :UInt64 = 0x100000000000000;
   freeMemory @6 :UInt64 = 0x100000000000000;
   condition @7 :UInt8;

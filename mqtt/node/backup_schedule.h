@@ -22,7 +22,7 @@ struct BackupNotes {
   std::uint64_t origin = 0;    ///< the id of the cluster or single node that was backed up last
   std::uint64_t spared_s = 0;  ///< backups up to this one are of other data, and are never deleted
   std::uint64_t sent_s = 0;    ///< the last backup for which `[backup] command` has succeeded
-  std::uint64_t writer = 0;    ///< the id of the node; 0 in the notes of release 1.2.0
+  std::uint64_t writer = 0;    ///< the id of the node; 0 in older notes
 
   /// True if the existing backups are of data that neither this cluster nor this node is. Unless
   /// that was meant (records::own_data_key()), the node has started without its data.

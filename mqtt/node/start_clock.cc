@@ -92,8 +92,6 @@ void StartClock::hear(const Peer& theirs, std::uint64_t monotonic_us) {
   }
   Heard& heard = heard_[theirs.node] = {theirs.reading, monotonic_us};
   heard.reading.lag_ms = start_.stored.lag_ms;
-  // Release 1.2.0 tells only its wall clock less its stored difference.
-  if (heard.reading.wall_ms == 0) heard.reading.wall_ms = theirs.clock_ms;
 }
 
 /// The time of the cluster; nullopt while this node must wait for it.

@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_join.h>
 
+#include "config/base/release.h"
 #include "config/base/text.h"
 #include "config/keys.h"
 #include "mqtt/access/auth/account_editor.h"
@@ -62,8 +63,9 @@ Result<Definition> valid(const Id& id, const Definition& definition) {
 }
 
 Status check_level(const Id& id, Definition definition, std::uint32_t level) {
-  if (id.kind == Kind::bridge && level < 4 && definition.contains("psk_identity"))
-    return Error{id.title() + ": a pre-shared key needs level 4; see `skald ctl level`"};
+  if (id.kind == Kind::bridge && !allows(level, Feature::bridge_psk) &&
+      definition.contains("psk_identity"))
+    return Error{id.title() + ": " + rule_of(Feature::bridge_psk).refusal};
   if (id.kind != Kind::role) return {};
   const Status known = auth::check_level_of_role(absl::StrJoin(definition["rules"], "\n"), level);
   return known ? known : Error{id.title() + ": " + known.error().message};

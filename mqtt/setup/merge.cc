@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "config/base/release.h"
 #include "config/base/utf8.h"
 #include "config/limits.h"
 #include "mqtt/setup/secrets.h"
@@ -87,7 +88,8 @@ bool is_merged(const State& table, const Origin& origin, const Author& author,
   const auto last = std::ranges::find(origin.files, author.node, &Origin::File::node);
   if (last == origin.files.end()) return !table;
   return last->digests == digests_of(table) &&
-         (!table || (last->defaults ? *last->defaults == defaults : author.level < 4));
+         (!table || (last->defaults ? *last->defaults == defaults
+                                    : !allows(author.level, Feature::file_defaults)));
 }
 
 std::vector<Id> removed_from(const File& file, const records::Table& table, NodeId node) {
@@ -135,7 +137,8 @@ Result<Merged> merge(const Id& id, const State& table, const State& present, Ori
     next->insert(*present->find("paused"));
   if (!table || conflict_of(id, *table, next, defaults).empty()) last.revision = origin.revision;
   last.digests = digests_of(table);
-  last.defaults = table && author.level >= 4 ? defaults : std::optional<Keys>();
+  last.defaults =
+      table && allows(author.level, Feature::file_defaults) ? defaults : std::optional<Keys>();
   origin.files.push_back(std::move(last));
   return Merged{std::move(next), std::move(origin), !remembers || !edited.empty()};
 }

@@ -14,7 +14,7 @@ struct Author {
   NodeId node;
   bool is_alone = false;               ///< it has no cluster, so its edits always win
   std::set<NodeId> members{};          ///< the files of other nodes are forgotten; empty: not known
-  std::uint32_t level = kOldestLevel;  ///< from 4 on, a merge remembers Origin::File::defaults
+  std::uint32_t level = kOldestLevel;  ///< of the cluster; see Feature::file_defaults
 };
 
 struct Merged {

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "config/base/fields.h"
+#include "config/base/release.h"
 #include "config/base/text.h"
 #include "mqtt/access/auth/stored_user.h"
 #include "mqtt/connectors/bridge/former_topics.h"
@@ -35,7 +36,10 @@ std::string encoded(Kind kind, Definition definition) {
 /// At the lowest level that has all its values. So a command needs no level to keep them.
 std::string encoded(const Origin& origin) {
   const auto has_defaults = [](const Origin::File& one) { return one.defaults.has_value(); };
-  return kOriginFormat.encode(std::ranges::any_of(origin.files, has_defaults) ? 4 : 3, origin);
+  const std::uint32_t level = std::ranges::any_of(origin.files, has_defaults)
+                                  ? rule_of(Feature::file_defaults).level
+                                  : kOldestLevel;
+  return kOriginFormat.encode(level, origin);
 }
 
 State decoded(Kind kind, std::string_view value) {

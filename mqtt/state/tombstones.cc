@@ -1,6 +1,7 @@
 #include "mqtt/state/tombstones.h"
 
 #include "config/base/fields.h"
+#include "config/base/release.h"
 
 namespace skald::mqtt {
 
@@ -47,7 +48,8 @@ void Tombstones::take_writes(std::vector<range::Write>& writes) {
       writes.push_back({range::Write::Kind::erase, key, {}});
       continue;
     }
-    const std::uint32_t level = found->second.until_ms == 0 ? 3 : 4;
+    const std::uint32_t level =
+        found->second.until_ms == 0 ? kOldestLevel : rule_of(Feature::tombstone_expiry).level;
     writes.push_back({range::Write::Kind::put, key, kTombstone.encode(level, found->second)});
   }
 }

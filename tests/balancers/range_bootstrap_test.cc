@@ -29,11 +29,6 @@ Introduction yielding(std::uint64_t number, std::uint64_t cluster) {
   return says;
 }
 
-Introduction at_level_2(Introduction says) {
-  says.level = 2;
-  return says;
-}
-
 Introduction bootstrapping(std::uint64_t number, std::vector<std::string> seeds = kSeeds) {
   Introduction says = node(number, 0, std::move(seeds));
   says.bootstrap = true;
@@ -60,13 +55,6 @@ const std::vector<std::string> kOnlyFirst = {"n1:1"};
 
 // In all cases, the current time is 100 s.
 const Case kCases[] = {
-    {"an old cluster is neither joined nor rivalled",
-     bootstrapping(1),
-     {heard(at_level_2(node(2, 7)), 99)},
-     60,
-     Action::kWait,
-     0,
-     "node2 has level 2, but this release needs level 3"},
     {"nobody answers yet",
      node(1),
      {},

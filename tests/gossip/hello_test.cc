@@ -41,6 +41,11 @@ const Case kCases[] = {
      Verdict::Kind::refuse, "on a copy of the other's data directory"},
     {"a later release that still speaks ours",
      [](Hello&, Hello& theirs) { theirs.protocol = kProtocol + 1; }, Verdict::Kind::accept, ""},
+    {"the previous release", [](Hello&, Hello& theirs) { theirs.protocol = kOldestProtocol; },
+     Verdict::Kind::accept, ""},
+    {"the release before that",
+     [](Hello&, Hello& theirs) { theirs.protocol = 8, theirs.oldest_protocol = 7; },
+     Verdict::Kind::refuse, "are too far apart; update one release at a time"},
     {"a much later release",
      [](Hello&, Hello& theirs) { theirs.protocol = theirs.oldest_protocol = kProtocol + 1; },
      Verdict::Kind::refuse, "are too far apart"},
@@ -64,24 +69,9 @@ BOOST_AUTO_TEST_CASE(both_sides_come_to_the_same_verdict) {
 
 BOOST_AUTO_TEST_CASE(differences_are_told) {
   Hello theirs = hello(2);
-  BOOST_TEST(differences(hello(1), theirs).empty());
-  theirs.clock_ms += 500;
-  BOOST_TEST(differences(hello(1), theirs).empty());
-  theirs.clock_ms += 1;
-  BOOST_TEST(differences(hello(1), theirs).size() == 1U);
-  // A peer's clock that is behind ours is not reported, because its hello may just have been
-  // delayed.
-  BOOST_TEST(differences(theirs, hello(1)).empty());
-  Hello running = theirs;
-  running.has_time = true;
-  BOOST_TEST(differences(hello(1), running).empty());
-  Hello newer = theirs;  // it compares clocks itself, and ours may only have stood still
-  newer.wall_ms = newer.clock_ms;
-  BOOST_TEST(differences(hello(1), newer).empty());
+  BOOST_TEST(difference(hello(1), theirs).empty());
   theirs.accounts_digest = 5;
-  BOOST_TEST(differences(hello(1), theirs).size() == 2U);
-  theirs.clock_ms = 0;
-  BOOST_TEST(differences(hello(1), theirs).size() == 1U);
+  BOOST_TEST(difference(hello(1), theirs).contains("other users"));
   BOOST_TEST(describe(theirs) == "node2 (0000000000000002, 10.0.0.2:8900)");
 }
 

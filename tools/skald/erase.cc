@@ -49,13 +49,6 @@ int wait_for_rewrites(const Invocation& call) {
 }
 
 int erase_data(const admin::EraseData& command, bool yes, bool waits, const Invocation& call) {
-  // The node that is asked leads the search.
-  constexpr std::uint64_t kNeverGuesses = 4;
-  if (!command.user.empty() && call.status.supported_level < kNeverGuesses) {
-    return call.fail(
-        "the release of that node can erase the messages of other users with --user; upgrade it, "
-        "or ask an upgraded node");
-  }
   if (!yes && !command.dry_run) {
     admin::EraseData trial = command;
     trial.dry_run = true;

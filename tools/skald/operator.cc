@@ -1,5 +1,6 @@
 #include "tools/skald/operator.h"
 
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -10,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "config/base/release.h"
 #include "config/base/units.h"
 #include "config/file.h"
 #include "config/keys.h"
@@ -462,10 +464,6 @@ int perform(const Command& command, admin::SendMessage& send, const Invocation& 
   const bool is_for_many = command.line.count("--prefix") + command.line.count("--list") > 0;
   if (is_for_many == (command.line.count("payload") > 0))
     return call.fail("write CLIENT TOPIC PAYLOAD; or TOPIC PAYLOAD with --prefix or --list");
-  if (call.status.supported_level < 4 &&
-      (send.payload_is_utf8 || !send.user_properties.empty() ||
-       !(send.encoding + send.content_type + send.correlation_data).empty()))
-    return call.fail("the release of that node would ignore --encoding and the properties");
   if (!is_for_many) return call.show(send);
   admin::SendToMany many = command.many;
   static_cast<admin::DirectMessage&>(many) = send;
@@ -687,16 +685,20 @@ void add_command(CLI::App& to, const admin::Descriptor& descriptor, OperatorArgu
   admin::with_operation(command->question, [&](auto& one) {
     if constexpr (requires { add_words(*command, one); }) add_words(*command, one);
   });
-  const auto run = [command](Invocation call) {
+  const bool may_change = descriptor.is_command() || !descriptor.role;
+  const auto run = [command, may_change](Invocation call) {
+    // A node ignores the parameters that it does not know, such as that of a dry run.
+    if (may_change && call.status.supported_level < kPreviousLevel) {
+      return call.fail(
+          fmt::format("the node runs Skald {}, which is too old for this program; use the `skald "
+                      "ctl` of that release",
+                      call.status.version));
+    }
     call.consent = command->question.consent;
     const Status found = find_ids(*command, call.status);
     if (!found) return call.fail(found.error().message);
     std::optional<int> exit_code;
     admin::with_operation(command->question, [&](auto& one) {
-      if constexpr (requires { one.until_end; }) {
-        if (one.until_end && call.status.supported_level < 4)
-          return void(exit_code = call.fail("the release of that node would ignore --until-end"));
-      }
       if constexpr (requires { perform(*command, one, call); })
         exit_code = perform(*command, one, call);
     });

@@ -24,9 +24,6 @@ struct Invocation {
   admin::Consent consent{};       ///< from the command line
   int error_code = 1;             ///< the exit code of fail()
 
-  /// False for a node of release 1.2, which would ignore a dry run, and carry the command out.
-  bool node_makes_plans() const { return status.supported_level >= 4; }
-
   /// Sends the question to the node with `consent`, and prints the answer.
   int show(admin::Question question) const;
   int fail(const std::string& reason) const;

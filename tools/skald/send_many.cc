@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <set>
 
+#include "config/base/release.h"
 #include "config/base/text.h"
 #include "config/file.h"
 #include "mqtt/access/auth/stored_user.h"
@@ -42,8 +43,10 @@ Status judge(const admin::SendToMany& command, const admin::SentToMany& all,
   const auto has = [&sum](std::string_view state) {
     return std::ranges::count(sum.states, state, &admin::StateCount::state) > 0;
   };
-  if (level < 4 && all.refused > 0 && (has("expired") || has("session_ended")))
-    return Error{"some clients were never sent the message; below level 4, they need another id"};
+  if (!allows(level, Feature::resend_missed) && all.refused > 0 &&
+      (has("expired") || has("session_ended")))
+    return Error{std::string("some clients were never sent the message; ") +
+                 rule_of(Feature::resend_missed).refusal};
   // With a prefix, `all` lacks the clients that an earlier run has reached.
   const bool has_earlier =
       !command.prefix.empty() && (has("acknowledged") || has("queued") || has("unknown"));

@@ -47,15 +47,11 @@ Status confirm_at_terminal(const std::string& what) {
 Result<admin::Answer> ask_with_consent(admin::Question question, Invocation& call) {
   const admin::PlannedBy planner = admin::descriptor_of(question).planned_by;
   if (planner == admin::PlannedBy::nobody) return call.ask(question);
-  if (call.node_makes_plans()) {
-    question.consent = call.consent;
-  } else if (call.consent.dry_run) {
-    return Error{"the release of that node has no dry run of this; ask an upgraded node"};
-  }
+  question.consent = call.consent;
   Result<admin::Answer> answer = call.ask(question);
   const auto* refused = answer ? answer->get_if<admin::Refused>() : nullptr;
   if (refused == nullptr || !refused->reason.ends_with(admin::Refused::kNeedsYes)) return answer;
-  if (call.node_makes_plans() && planner != admin::PlannedBy::itself && isatty(STDIN_FILENO) != 0) {
+  if (planner != admin::PlannedBy::itself && isatty(STDIN_FILENO) != 0) {
     const Result<admin::Differences> plan = plan_of(question, call);
     if (const Status sure = plan ? consent_to(*plan, call) : plan.error(); !sure)
       return sure.error();
@@ -73,10 +69,6 @@ int after_asking(Asks asks, const admin::Question& command, Invocation call,
                  const std::function<int(const Invocation&)>& go_on) {
   if (call.consent.yes || call.consent.dry_run || (asks != Asks::always && !isatty(STDIN_FILENO)))
     return go_on(call);
-  if (!call.node_makes_plans()) {
-    const Status sure = confirm_at_terminal("The release of that node cannot tell what is lost.\n");
-    return sure ? go_on(call) : call.fail(sure.error().message);
-  }
   const Result<admin::Differences> plan = plan_of(command, call);
   if (!plan) return call.fail(plan.error().message);
   const auto loses = [](const admin::Difference& one) { return !one.loss.empty(); };

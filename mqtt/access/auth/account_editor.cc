@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "config/api_token.h"
+#include "config/base/release.h"
 #include "config/base/text.h"
 #include "config/definition.h"
 #include "config/keys.h"
@@ -194,8 +195,8 @@ Result<std::string> AccountEditor::claim(const std::string& fingerprint, const s
     return Error{
         "can get a certificate from a tenant's token only if a [[listener]] has tenant = " +
         config::quoted(tenant) + " and user_from = \"fingerprint\"; ask the operator"};
-  if (confines && level_ < 4)
-    return Error{"can get a certificate from a tenant's token only at level 4; ask the operator"};
+  if (confines && !allows(level_, Feature::tenant_certificates))
+    return Error{rule_of(Feature::tenant_certificates).refusal};
   const auto taken = [this](std::string_view owner) {
     return Error{"has the certificate or access token of " + (owner.empty() || !only_tenant_.empty()
                                                                   ? "another user"
@@ -234,8 +235,7 @@ Result<std::string> AccountEditor::credential_in(const UserEdit& edit, const std
   if (!edit.hash || edit.hash->empty() || edit.hash->starts_with('!')) return std::string();
   const Result<PasswordHash> parsed = PasswordHash::parse(*edit.hash);
   if (!parsed) return wrong("is refused: " + parsed.error().message);
-  if (level_ < parsed->level())
-    return wrong("has a kind of hash that needs level 4; see `skald ctl level`");
+  if (level_ < parsed->level()) return wrong(rule_of(Feature::foreign_hashes).refusal);
   // All tenants share the threads that verify passwords.
   if (!only_tenant_.empty() && parsed->is_costly())
     return wrong("has a hash that is too slow for a tenant's token to set");
@@ -254,8 +254,8 @@ Status AccountEditor::set_user(const UserEdit& edit, Exists exists) {
   const std::optional<StoredUser> before = users_.stored_user(who->tenant, who->user);
   if (before && exists == Exists::no) return wrong("exists already");
   if (!before && exists == Exists::yes) return no_such_user(edit.login);
-  if (edit.until_end && level_ < 4)
-    return Error{"--until-end needs level 4; see `skald ctl level`"};
+  if (edit.until_end && !allows(level_, Feature::until_end))
+    return Error{rule_of(Feature::until_end).refusal};
   const Result<std::string> credential = credential_in(edit, key);
   if (!credential) return credential.error();
   StoredUser user = before.value_or(StoredUser{});

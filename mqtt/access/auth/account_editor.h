@@ -35,7 +35,7 @@ struct UserEdit {
   std::optional<std::string> access_token{};
   /// If not 0, the credential that is replaced becomes StoredUser::old, for so long after `now_ms`.
   std::uint32_t keep_old_s = 0;
-  bool until_end = false;    ///< see StoredUser::keeps_old_until_end; needs level 4
+  bool until_end = false;    ///< see StoredUser::keeps_old_until_end
   std::uint64_t now_ms = 0;  ///< node time
   /// Absent while the wall clock is in doubt: no end is then judged or stored by it.
   std::optional<WallTime> wall{};

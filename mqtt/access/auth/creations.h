@@ -5,7 +5,7 @@
 // creation is refused. And all that remembers a tenant by its name forgets it when the record
 // changes, which a node also notices if it has missed the deletion itself.
 //
-// The records are of records::Kind::listed, where Skald 1.2.0 ignores them.
+// The records are of records::Kind::listed.
 #pragma once
 
 #include <algorithm>

@@ -29,6 +29,7 @@
 #include <string>
 #include <string_view>
 
+#include "config/base/release.h"
 #include "config/base/result.h"
 
 namespace skald::auth {
@@ -103,7 +104,9 @@ class PasswordHash {
   std::string text() const;
   Kind kind() const { return kind_; }
   /// The lowest level at which all nodes can read text(); 0 for any.
-  std::uint32_t level() const { return kind_ > Kind::salted ? 4 : 0; }
+  std::uint32_t level() const {
+    return kind_ > Kind::salted ? rule_of(Feature::foreign_hashes).level : 0;
+  }
   /// True if a check costs more than the usual strong settings, which take under a second.
   bool is_costly() const;
   /// Requires: kind scram_sha256.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "config/base/release.h"
 #include "config/base/text.h"
 #include "config/base/units.h"
 #include "config/keys.h"
@@ -100,8 +101,9 @@ Result<std::vector<RuleSet>> parse_rules(std::string_view text, const std::strin
 }  // namespace
 
 Status check_level_of_role(std::string_view text, std::uint32_t level) {
-  if (level >= 4 || std::ranges::none_of(pieces_of(text, '\n'), is_limit)) return {};
-  return Error{"a limit in a role needs level 4; see `skald ctl level`"};
+  if (allows(level, Feature::role_limits) || std::ranges::none_of(pieces_of(text, '\n'), is_limit))
+    return {};
+  return Error{rule_of(Feature::role_limits).refusal};
 }
 
 Result<std::vector<RuleSet>> parse_role(std::string_view text) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "config/base/release.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/state/inbox/takeover_loop.h"
 
@@ -37,7 +38,9 @@ void Departures::await_detach(Connection& connection) {
 
 void Departures::disconnected_late(const Connection& connection, bool is_clean) {
   const auto why = is_clean ? inbox::Detach::Why::clean : inbox::Detach::Why::broken;
-  if (sequencer_.amend(connection.session_id, why) || loop_.node.shared.level() < 4) return;
+  if (sequencer_.amend(connection.session_id, why) ||
+      !allows(loop_.node.shared.level(), Feature::late_disconnect))
+    return;
   const session::Session& session = connection.session();
   inbox::Detach detach;
   detach.name = {connection.identity()->tenant, session.client_id()};

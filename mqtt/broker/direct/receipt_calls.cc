@@ -3,6 +3,7 @@
 #include "config/base/assert.h"
 #include "config/base/hex.h"
 #include "config/base/random.h"
+#include "config/base/release.h"
 #include "config/keys.h"
 #include "mqtt/broker/direct/direct_messages.h"
 #include "mqtt/state/inbox/codec.h"
@@ -174,9 +175,10 @@ void ReceiptCalls::hear(std::uint64_t number, const inbox::OperationResult& resu
     return finish(number, Error{receipt_failure(answer, call.client, call.id, call.refusal)});
   if (answer.result == ReceiptAnswer::Result::repeated &&
       receipt->outcome > Receipt::Outcome::in_doubt) {
-    const std::string why = receipt->is_missed() ? "never sent; below level 4," : "cancelled;";
-    return finish(number,
-                  Error{"the message of this id was " + why + " a new one needs another id"});
+    const std::string why =
+        receipt->is_missed() ? std::string("never sent; ") + rule_of(Feature::resend_missed).refusal
+                             : "cancelled; a new one needs another id";
+    return finish(number, Error{"the message of this id was " + why});
   }
   const bool awaits_verdict = call.sends && !call.is_repeated && receipt->seq == 0 &&
                               !receipt->is_final() && loop_.now_ms < call.until_ms + kVerdictMs;

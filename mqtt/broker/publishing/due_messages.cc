@@ -1,5 +1,6 @@
 #include "mqtt/broker/publishing/due_messages.h"
 
+#include "config/base/release.h"
 #include "config/keys.h"
 #include "config/problems/kinds.h"
 #include "mqtt/access/auth/bans.h"
@@ -122,7 +123,7 @@ void DueMessages::note_barred(std::string_view tenant, const Author& author) {
 }
 
 void DueMessages::wake(const std::string& tenant, queue::Offset from) {
-  if (loop_.node.shared.level() < queue::Wake::kLevel) return;
+  if (!allows(loop_.node.shared.level(), Feature::wake_delayed)) return;
   calls_.call(tenant, queue::kDelayedId, queue::Wake{from},
               [this, tenant](const queue::Answer& answer) {
                 if (answer.amount != 0) wake(tenant, answer.amount);

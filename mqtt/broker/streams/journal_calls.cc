@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "config/base/release.h"
 #include "mqtt/state/queue/block.h"
 #include "mqtt/state/stream/journal.h"
 #include "mqtt/state/stream/start.h"
@@ -40,7 +41,8 @@ std::uint32_t JournalCalls::partition_for(const journal::Event& event) {
   mqtt::TimeMs& full_ms = full_ms_[event.tenant];
   const mqtt::TimeMs next_ms = std::max(full_ms, loop_.now_ms) + bytes * kMsPerByte;
   if (next_ms > loop_.now_ms + kAllowanceBytes * kMsPerByte)
-    return loop_.node.shared.level() >= 4 ? stream::kJournalSurplus : 1;
+    return allows(loop_.node.shared.level(), Feature::journal_surplus) ? stream::kJournalSurplus
+                                                                       : 1;
   full_ms = next_ms;
   return 1;
 }

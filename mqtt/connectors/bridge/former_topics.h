@@ -2,7 +2,7 @@
 // collected under them (topic_map.h).
 //
 // Pure. They are stored as one list of lines, the newest version first, with an empty line after
-// each version. Release 1.2 ignores the empty lines, and may take lines out of a version.
+// each version.
 #pragma once
 
 #include <algorithm>

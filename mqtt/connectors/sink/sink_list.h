@@ -13,10 +13,6 @@
 
 namespace skald::sink {
 
-/// Only Skald 1.2 reads it: while a node has not told its list, it feeds the queues of removed
-/// sinks.
-inline constexpr std::string_view kListGossipKey = "sinks";
-
 inline std::string list_entry(std::string_view tenant, std::string_view queue_name) {
   return std::string(1, '\n').append(tenant).append(1, '/').append(queue_name).append(1, '\n');
 }

@@ -4,6 +4,7 @@
 #include <functional>
 #include <utility>
 
+#include "config/base/release.h"
 #include "config/base/utf8.h"
 #include "config/filters.h"
 #include "config/keys.h"
@@ -233,7 +234,8 @@ std::deque<Cleanup::Stage> stages_of(const CleanupOrder& order, std::uint32_t le
       {Stage::list_retained, has_retained},
       {Stage::clear_retained, has_retained},
       {Stage::end_clients, erasure && !(erasure->user.empty() && erasure->clients.empty())},
-      {Stage::journal, erasure && !erasure->is_by_tenant && !order.dry_run && level >= 4}};
+      {Stage::journal, erasure && !erasure->is_by_tenant && !order.dry_run &&
+                           allows(level, Feature::journal_erasure)}};
   std::deque<Stage> stages;
   for (const auto& [stage, is_wanted] : all) {
     if (is_wanted) stages.push_back(stage);

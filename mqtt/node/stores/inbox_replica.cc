@@ -3,6 +3,7 @@
 #include <variant>
 
 #include "config/base/assert.h"
+#include "config/base/release.h"
 #include "kv/timing.h"
 #include "mqtt/broker/loop/guards.h"
 #include "mqtt/protocol/topic/topic.h"
@@ -136,7 +137,7 @@ void InboxReplica::tick() {
 /// The former leader's node knew for which authors messages are held (broker::DueMessages). This
 /// one learns it from their next try.
 void InboxReplica::wake_delayed() {
-  if (range().descriptor().level < queue::Wake::kLevel) return;
+  if (!allows(range().descriptor().level, Feature::wake_delayed)) return;
   inbox_of(range()).queues().visit({}, [this](const std::string& tenant, const queue::Queue& one) {
     if (one.delays() && one.backlog().aside().next_due().first != UINT64_MAX)
       found_.emplace_back(inbox::QueueCall{{tenant, queue::inbox_of(one.id())}, queue::Wake{}});

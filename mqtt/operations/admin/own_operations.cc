@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "config/base/duration.h"
+#include "config/base/release.h"
 #include "mqtt/access/records/cost.h"
 #include "mqtt/access/records/notes.h"
 #include "mqtt/access/records/state.h"
@@ -201,10 +202,10 @@ void OwnOperations::handle(EndSession& command, const Requester& by) {
 template <>
 void OwnOperations::handle(EraseData& command, const Requester& by) {
   command.is_by_tenant = !by.tenant.empty();
-  // Below level 4, the search on another node would not learn what it must spare.
-  if (command.is_by_tenant && node_.has_cluster() && node_.level() < 4)
-    return by.reply(
-        Refused{"a tenant's token can erase once the cluster has level 4; ask its operator"});
+  // Below that level, the search on another node would not learn what it must spare.
+  if (command.is_by_tenant && node_.has_cluster() &&
+      !allows(node_.level(), Feature::tenant_erasure))
+    return by.reply(Refused{rule_of(Feature::tenant_erasure).refusal});
   calls_.command(kDist, command, [this, command, reply = by.reply](const Answer& found) {
     const auto* done = found.get_if<Erased>();
     if (done == nullptr || done->more || done->dry_run) return reply(found);

@@ -6,6 +6,7 @@
 
 #include "config/base/assert.h"
 #include "config/base/coding.h"
+#include "config/base/release.h"
 #include "mqtt/protocol/topic/topic.h"
 #include "mqtt/state/dist/keys.h"
 #include "mqtt/state/queue/names.h"
@@ -35,7 +36,7 @@ bool is_valid(const NodeReceiver& node) { return is_valid(node.epoch); }
 
 /// A stream's route is added when all its partitions have answered, which can take any time.
 std::uint64_t tombstone_end(const range::ApplyContext& context, const Route& route) {
-  if (context.level < 4) return 0;
+  if (!allows(context.level, Feature::tombstone_expiry)) return 0;
   const auto* queue = std::get_if<QueueReceiver>(&route.receiver);
   if (queue != nullptr && queue->is_stream()) return UINT64_MAX;
   return context.stamp_us / 1000 + mqtt::Tombstones::kKeepMs;
@@ -75,7 +76,7 @@ StateMachine::Applied StateMachine::change_routes(const range::ApplyContext& con
   for (const RouteChange& change : command.changes) {
     applied.reply.results.push_back(change_route(context, change, applied.writes));
   }
-  if (context.level >= 4) tombstones_.expire(context.stamp_us / 1000);
+  if (allows(context.level, Feature::tombstone_expiry)) tombstones_.expire(context.stamp_us / 1000);
   tombstones_.take_writes(applied.writes);
   return applied;
 }

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "config/base/assert.h"
+#include "config/base/release.h"
 #include "mqtt/state/inbox/guards.h"
 #include "mqtt/state/inbox/state_machine.h"
 #include "mqtt/state/presence_guards.h"
@@ -186,8 +187,8 @@ void StateMachine::run(Work& work, const Detach& detach_it) {
   Session* session = found.session;
   if (session == nullptr || session->incarnation != detach_it.incarnation)
     return refuse(work, Result::fenced);
-  const bool amends =
-      session->drained && detach_it.why != Detach::Why::drain && work.context.level >= 4;
+  const bool amends = session->drained && detach_it.why != Detach::Why::drain &&
+                      allows(work.context.level, Feature::late_disconnect);
   if (!session->online() && !amends) return refuse(work, Result::fenced);
   if (!has_numbers(work)) return refuse(work, Result::invalid);
   if (!session->online()) {  // the client's DISCONNECT has crossed that of its node

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "config/base/assert.h"
+#include "config/base/release.h"
 #include "mqtt/state/cleanup_guards.h"
 #include "mqtt/state/inbox/state_machine.h"
 #include "mqtt/state/presence_guards.h"
@@ -49,7 +50,7 @@ void StateMachine::detach(Work& work, Session& session, const Leaving& leaving) 
   if (session.will) {
     will_us = stamp_us + session.will_delay_s * kSecondUs;
     if (!never_ends) will_us = std::min(will_us, end_us);
-    if (work.context.level >= 4) {
+    if (allows(work.context.level, Feature::will_due_time)) {
       const mqtt::TimeMs closed_ms = leaving.closed_ms != 0 ? leaving.closed_ms : stamp_us / 1000;
       session.will = due_at(*session.will, closed_ms + (will_us - stamp_us) / 1000);
     }

@@ -1,6 +1,7 @@
 // Direct messages, and the changes of their receipts; see receipt.h.
 #include <utility>
 
+#include "config/base/release.h"
 #include "mqtt/state/inbox/codec.h"
 #include "mqtt/state/inbox/guards.h"
 #include "mqtt/state/inbox/state_machine.h"
@@ -60,8 +61,9 @@ void StateMachine::run(Work& work, const SendDirect& send) {
   catch_up(work, found);
   const Receipt* const known = receipts_.find(found.key, number);
   if (known != nullptr && known->id != send.id) return refuse(work, Result::invalid);
-  const bool is_free =
-      known == nullptr || (work.context.level >= 4 ? known->is_missed() : known->is_untaken());
+  const bool is_free = known == nullptr ||
+                       (allows(work.context.level, Feature::resend_missed) ? known->is_missed()
+                                                                           : known->is_untaken());
   const bool is_repeated = !is_free && SKALD_GUARD(Guard::kIdSendsOnce);
   ReceiptAnswer answer{is_repeated ? ReceiptAnswer::Result::repeated
                                    : send_direct(work, found, send)};

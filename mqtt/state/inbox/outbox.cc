@@ -2,6 +2,7 @@
 // stored until it is confirmed as done.
 #include <utility>
 
+#include "config/base/release.h"
 #include "mqtt/state/inbox/state_machine.h"
 #include "mqtt/state/presence_guards.h"
 
@@ -63,7 +64,7 @@ void StateMachine::publish_will(Work& work, Session& session) {
                      .user = std::string(session.user()),
                      .publication = mqtt::Publication::make(info, will.tenant(), will.topic(),
                                                             will.properties(), will.payload())};
-  if (work.context.level >= 4) {
+  if (allows(work.context.level, Feature::will_due_time)) {
     // A will has no due time if its session is taken by force, or was detached at a lower level.
     intent.due_ms = will.info().stamp_ms != 0 ? will.info().stamp_ms : info.stamp_ms;
     intent.node_died = !session.online() && session.reason == EndReason::node_down;

@@ -331,8 +331,6 @@ struct ReadState {
 /// Ends the pauses of delayed messages, so that they are tried again now. It looks at a bounded
 /// number from this offset on. Answer::amount is the offset at which to go on; 0: there is none.
 struct Wake {
-  static constexpr std::uint32_t kLevel = 4;
-
   Offset from = 0;
 
   void fields(auto& f) { f(from); }

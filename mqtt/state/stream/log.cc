@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "config/base/release.h"
 #include "mqtt/protocol/publication_codec.h"
 #include "mqtt/state/queue/blank.h"
 
@@ -60,7 +61,7 @@ void Log::append(Step& step, std::string_view messages, std::span<const std::uin
       parts_at(skew, step.now_ms))
     close(step);
   Chunk& chunk = chunks_.back();
-  if (chunk.messages == 0 && step.level >= 4) chunk.skew = skew;
+  if (chunk.messages == 0 && allows(step.level, Feature::stream_skew)) chunk.skew = skew;
   if (chunk.skew) chunk.skew->add(skew);
   const auto count = static_cast<std::uint32_t>(keys.size());
   const std::size_t before = entries_.size();

@@ -10,18 +10,18 @@
 namespace skald::cluster::cluster_test {
 namespace {
 
-Introduction member(std::uint64_t number, std::uint32_t level = kLevelNow) {
+Introduction member(std::uint64_t number) {
   Introduction says;
   says.node = NodeId{number};
   says.name = says.endpoint = "n" + std::to_string(number);
   says.cluster = ClusterId{7};
-  says.level = level;
+  says.level = kLevelNow;
   says.supported_level = kLevelNow;
   return says;
 }
 
 struct Fixture : Environment {
-  explicit Fixture(std::uint32_t level = kLevelNow) : own_level(level) {
+  Fixture() {
     cluster.tick();
     cluster.decide(balancers::range_bootstrap(*cluster.take_ready().bootstrap));
   }
@@ -32,12 +32,11 @@ struct Fixture : Environment {
   std::uint64_t silent_us(NodeId) const override { return 0; }
   std::string refusal() const override { return {}; }
   bool is_refused_as_removed() const override { return false; }
-  std::uint32_t level() const override { return own_level; }
+  std::uint32_t level() const override { return kLevelNow; }
 
-  std::uint32_t own_level;
   std::uint64_t now = 1;
   config::Options options;
-  Cluster cluster{Start{member(1, own_level)}, options, *this};
+  Cluster cluster{Start{member(1)}, options, *this};
 };
 
 BOOST_FIXTURE_TEST_CASE(a_voter_without_data_is_no_part_of_the_margin, Fixture) {
@@ -56,40 +55,6 @@ BOOST_FIXTURE_TEST_CASE(a_voter_without_data_is_no_part_of_the_margin, Fixture) 
   says.empty = {range.id};
   cluster.landscapes().announce(StoreKind::inbox, says, {});
   BOOST_TEST(margin_of(cluster.landscapes(), all) == 0);
-}
-
-BOOST_AUTO_TEST_CASE(a_member_ends_if_all_ranges_are_below_the_oldest_level) {
-  struct Case {
-    std::uint32_t of_one_range, of_peer, peer_supports;
-    bool ends;
-  };
-  constexpr std::uint32_t kOld = kOldestLevel - 1;
-  for (const Case& one :
-       {Case{kOld, kOld, kOldestLevel, true}, Case{kOld, kOldestLevel, kLevelNow, true},
-        Case{kOld, kOldestLevel, kOldestLevel, false},  // just after the raise
-        Case{kOldestLevel, kOld, kOldestLevel, false}}) {
-    Fixture node(kOldestLevel);
-    node.cluster.settle();
-    Introduction peer = member(2, one.of_peer);
-    peer.supported_level = one.peer_supports;
-    node.cluster.on_peer(peer.node, true);
-    node.cluster.hear(peer);
-    range::Descriptor range;
-    range.id = RangeId{1};
-    range.replicas = {{store_of(NodeId{1}), ReplicaId{1}}};
-    for (const StoreKind store : kStoreKinds) {
-      for (const auto& balancer : balancers::balancers_of(store, node.options))
-        node.cluster.controls().add(store, balancer);
-      range.level = store == StoreKind::retain ? one.of_one_range : kOld;
-      landscape::StoreAnnouncement says;
-      says.replicas = {{range}};
-      node.cluster.landscapes().announce(store, says, {});
-    }
-    node.cluster.tick();
-    const Ready ready = node.cluster.take_ready();
-    BOOST_TEST((ready.news.status && ready.news.status->gives_up) == one.ends);
-    BOOST_TEST(ready.waits_for.value_or("").ends_with(kOldLevelAdvice) == one.ends);
-  }
 }
 
 /// Introductions must be repeated. Otherwise a peer that missed the first one would ignore this

@@ -44,8 +44,6 @@ struct Options {
   bool promise_at_pubcomp = false;
   /// If set, a killed broker may lose the wills of transient sessions. Skald does not lose them.
   bool weak_wills = false;
-  /// If set, a node that sends a client away may delay and cancel any will, as Skald 1.2.0 does.
-  bool delays_all_wills = false;
   /// If set, a shared group may lose any messages when a member's session ends. Skald may lose only
   /// that member's QoS 2 messages in flight.
   bool weak_groups = false;

@@ -29,7 +29,6 @@ constexpr const char* kUsage =
     "  --promise-at-pubcomp   QoS 2 is promised by PUBCOMP, not by PUBREC\n"
     "  --weak-groups          a member of a group may lose any messages with its session\n"
     "  --weak-wills           a kill may lose wills of sessions with expiry 0\n"
-    "  --delays-all-wills     a stop or drain may cancel any will, as in Skald 1.2.0\n"
     "  --weak-transients      clients with expiry 0 may suffer when several nodes fail at once\n"
     "  --silence FROM-UNTIL   nodes lost each other, in us of the history; may be repeated\n"
     "  --strict               one order for all QoS, one copy for overlapping subscriptions\n"
@@ -69,8 +68,6 @@ Result<CommandLine> parse(const std::vector<std::string>& args) {
       out.options.weak_groups = true;
     } else if (arg == "--weak-wills") {
       out.options.weak_wills = true;
-    } else if (arg == "--delays-all-wills") {
-      out.options.delays_all_wills = true;
     } else if (arg == "--weak-transients") {
       out.options.weak_transients = true;
     } else if (arg == "--one-copy") {

@@ -131,8 +131,7 @@ class Wills {
   /// True if the will waits for the return of its client, when the node sends that client away.
   bool may_cancel(std::uint32_t index, std::uint32_t expiry_s) const {
     const Connection& c = model_.history.connections[index];
-    return model_.options.delays_all_wills || expiry_s > 0 ||
-           model_.event(model_.connections[index].connack).has(kSessionPresent) ||
+    return expiry_s > 0 || model_.event(model_.connections[index].connack).has(kSessionPresent) ||
            (c.will_retain && !model_.history.sessions[c.session].client.empty());
   }
 

@@ -24,7 +24,7 @@ struct Leader {
     clock.on_voters(std::move(voters));
   }
   void hear(std::uint64_t node, std::uint64_t clock_ms, bool has_time = false) {
-    clock.hear({NodeId{node}, "n", clock_ms, has_time}, 0);  // as release 1.2.0 tells it
+    clock.hear({NodeId{node}, "n", clock_ms, has_time, {.wall_ms = clock_ms}}, 0);
   }
   /// Returns node time in ms.
   std::uint64_t look(bool have_stores_started = true) {

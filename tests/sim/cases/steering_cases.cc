@@ -107,22 +107,6 @@ SKALD_MQTT_CASE(the_delays_of_links_are_no_drift, 915) {
   return world.expect_ahead(before_ms, 100);
 }
 
-/// Nodes of release 1.2.0 compare no clocks. The one newer node has no witness, so its jump counts.
-SKALD_MQTT_CASE(without_witnesses_a_pause_counts_at_once) {
-  MqttNodeOptions options = broker::kThree;
-  options.config.node.founding_level = kOldestLevel;
-  SteeredWorld world(options);
-  for (const std::size_t number : {2U, 3U}) {
-    world.at(number).crash();
-    world.at(number).supported_level = kOldestLevel;
-    world.at(number).start();
-    world.pass(8 * kSecond);
-  }
-  world.node.pause(2 * kSecond);
-  world.pass(2 * kSecond + kMillisecond);
-  return world.expect_ahead(0);
-}
-
 /// A paused virtual machine may not count the pause. With a voter down, it is the lower median.
 SKALD_MQTT_CASE(node_time_follows_the_newest_stamp, 916) {
   SteeredWorld world(broker::kThree);

@@ -207,7 +207,7 @@ BOOST_FIXTURE_TEST_CASE(a_flood_of_causes_is_bounded, Nodes) {
   BOOST_TEST(nodes[2].watch.problems().size() <= 2 * kSubjectsMax + 1);
 }
 
-/// A node of 1.2.0 may have the clients that feed the new filter.
+/// A node that has not reported yet may have the clients that feed the new filter.
 BOOST_AUTO_TEST_CASE(no_filter_is_judged_while_a_node_tells_no_refutations) {
   std::vector<Symptom> symptoms{{{Kind::filter_misses, "red", "queue jobs"}, "", 1}};
   const std::string own = Refutations().take(symptoms, 1000);

@@ -122,7 +122,7 @@ BOOST_AUTO_TEST_CASE(it_keeps_the_time_at_which_it_was_due) {
   }
 }
 
-/// A replica of release 1.2.0 must come to the same records.
+/// The records of a level never change, because replicas of two releases must stay equal.
 BOOST_AUTO_TEST_CASE(it_has_no_due_time_below_level_4) {
   for (const std::uint32_t level : {3, 4}) {
     StateMachine machine;
