@@ -10,11 +10,8 @@ std::vector<Command> redundant_epoch_removal(const View& view) {
   if (own == nullptr || !SKALD_GUARD(Guard::kRedundantAsked)) return commands;
   for (const auto& [id, range] : view.ranges()) {
     if (!own->holds.contains(id) || range.on(view.self) != nullptr) continue;
-    Command& command = commands.emplace_back();  // in place, to avoid a false GCC 12 warning
-    command.range = id;
-    command.epoch = range.epoch;
-    command.reason = "the range does not name this node";
-    command.body.emplace<MembershipRequest>().stores = membership_of(range).voters;
+    commands.push_back({id, range.epoch, MembershipRequest{membership_of(range).voters},
+                        "the range does not name this node"});
   }
   return commands;
 }

@@ -79,15 +79,9 @@ std::string describe(const Command& command, const View& view) {
   return "will be led by " + view.name_of(std::get<range::TransferTo>(command.body).store);
 }
 
-/// Builds the command in place, because GCC 12 wrongly warns that a temporary's moved variant is
-/// uninitialised.
 void change_replicas(std::vector<Command>& commands, const range::Descriptor& range,
                      range::ChangeReplicas members, std::string reason) {
-  Command& command = commands.emplace_back();
-  command.range = range.id;
-  command.epoch = range.epoch;
-  command.reason = std::move(reason);
-  std::get<range::ChangeReplicas>(command.body) = std::move(members);
+  commands.push_back({range.id, range.epoch, std::move(members), std::move(reason)});
 }
 
 Membership membership_of(const range::Descriptor& range) {

@@ -10,8 +10,10 @@
 // point into its input.
 #pragma once
 
+#include <bit>
 #include <concepts>
 #include <cstdint>
+#include <cstring>
 #include <string>
 #include <string_view>
 
@@ -19,15 +21,18 @@ namespace skald {
 
 inline void put_u8(std::string& out, std::uint8_t v) { out.push_back(static_cast<char>(v)); }
 
+/// Converts a number to big-endian form, or back.
+template <std::unsigned_integral T>
+[[gnu::always_inline]] constexpr T big_endian(T v) {
+  if constexpr (sizeof v > 1 && std::endian::native == std::endian::little) return std::byteswap(v);
+  return v;
+}
+
 /// Appends `v` in fixed-width big-endian form, so that the bytes sort in numeric order.
 template <std::unsigned_integral T>
 void put_be(std::string& out, T v) {
-  char bytes[sizeof v];
-#pragma GCC unroll 8  // the compiler then makes it one instruction
-  for (std::size_t i = 0; i < sizeof v; ++i) {
-    bytes[i] = static_cast<char>((v >> (sizeof v - 1 - i) * 8) & 0xff);
-  }
-  out.append(bytes, sizeof v);
+  v = big_endian(v);
+  out.append(reinterpret_cast<const char*>(&v), sizeof v);
 }
 inline void put_be16(std::string& out, std::uint16_t v) { put_be(out, v); }
 inline void put_be32(std::string& out, std::uint32_t v) { put_be(out, v); }
@@ -153,12 +158,10 @@ class Reader {
       fail();
       return 0;
     }
-    const char* const from = rest_.data();
-    std::uint64_t v = 0;
-#pragma GCC unroll 8
-    for (std::size_t i = 0; i < sizeof(T); ++i) v = (v << 8) | static_cast<unsigned char>(from[i]);
-    rest_.remove_prefix(sizeof(T));
-    return static_cast<T>(v);
+    T v;
+    std::memcpy(&v, rest_.data(), sizeof v);
+    rest_.remove_prefix(sizeof v);
+    return big_endian(v);
   }
 
  private:

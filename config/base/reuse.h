@@ -1,6 +1,6 @@
-// reuse() empties values that will be filled again, such as the fields of a Ready. Vectors and
-// strings keep their memory up to a limit, so steady work allocates nothing, and a burst leaves
-// little behind.
+// reuse() empties values that will be filled again, such as the fields of a Ready. Vectors, flat
+// maps and strings keep their memory up to a limit, so steady work allocates nothing, and a burst
+// leaves little behind.
 #pragma once
 
 #include <cstddef>
@@ -23,6 +23,9 @@ template <std::size_t kBytesMax = kReusedBytes, class T>
 void reuse(T& value) {
   if constexpr (requires { value.capacity(); }) {
     if (value.capacity() > kBytesMax / sizeof(typename T::value_type)) free_memory_of(value);
+    value.clear();
+  } else if constexpr (requires { value.keys().capacity(); }) {
+    if (value.keys().capacity() > kBytesMax / sizeof(typename T::value_type)) free_memory_of(value);
     value.clear();
   } else if constexpr (requires { value.reset(); }) {
     value.reset();

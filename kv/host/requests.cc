@@ -20,8 +20,8 @@ std::size_t weight_of(const Request& request) {
 std::size_t weight_of(const wire::Reply& reply) { return reply.reply.bytes.size() + 64; }
 
 template <class Item>
-void in_frames(FlatMap<NodeId, std::vector<Item>>& gathered, Ready& ready) {
-  for (auto& [node, items] : gathered) {
+void in_frames(std::flat_map<NodeId, std::vector<Item>>& gathered, Ready& ready) {
+  for (auto&& [node, items] : gathered) {
     auto first = items.begin();
     std::size_t bytes = 0;
     for (auto at = first; at != items.end(); bytes += weight_of(*at++)) {

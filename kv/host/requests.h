@@ -9,12 +9,12 @@
 #pragma once
 
 #include <cstdint>
+#include <flat_map>
 #include <functional>
 #include <tuple>
 #include <utility>
 #include <vector>
 
-#include "config/base/flat_map.h"
 #include "kv/host/ready.h"
 #include "kv/route/commit_interval.h"
 #include "kv/route/router.h"
@@ -100,8 +100,8 @@ class Requests {
   route::CommitInterval forwarding_;  // for to_peers_
   std::vector<wire::Request> local_;
   std::uint64_t local_due_us_ = 0;  // as of the last take_local()
-  FlatMap<NodeId, std::vector<wire::Request>> to_peers_;
-  FlatMap<NodeId, std::vector<wire::Reply>> for_peers_;
+  std::flat_map<NodeId, std::vector<wire::Request>> to_peers_;
+  std::flat_map<NodeId, std::vector<wire::Reply>> for_peers_;
   std::vector<std::pair<Requester, Replies>> for_requesters_;
 };
 

@@ -17,6 +17,7 @@
 #pragma once
 
 #include <cstdint>
+#include <flat_map>
 #include <map>
 #include <set>
 #include <string>
@@ -24,7 +25,6 @@
 #include <utility>
 #include <vector>
 
-#include "config/base/flat_map.h"
 #include "config/base/ids.h"
 #include "config/base/result.h"
 #include "kv/range/state_machine.h"
@@ -104,8 +104,9 @@ class CommandChannels {
               std::string_view reply);
 
   std::map<CommandChannelId, Last> channels_;
-  std::map<NodeId, EpochNumber> ended_;                  // each node's newest epoch that has ended
-  FlatMap<CommandChannelId, Changed> changed_channels_;  // changed since the last take_changes()
+  std::map<NodeId, EpochNumber> ended_;  // each node's newest epoch that has ended
+  std::flat_map<CommandChannelId, Changed>
+      changed_channels_;  // changed since the last take_changes()
   std::set<NodeId> changed_ends_;
 };
 

@@ -15,6 +15,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <flat_map>
 #include <functional>
 #include <map>
 #include <memory>
@@ -23,7 +24,6 @@
 #include <utility>
 #include <vector>
 
-#include "config/base/flat_map.h"
 #include "config/base/random.h"
 #include "config/base/reuse.h"
 #include "kv/raft/raft.h"
@@ -383,7 +383,7 @@ class Range {
   /// A snapshot that the StoreHost is installing, and that is not durable yet.
   std::optional<StagedSnapshot> installing_;
   std::optional<store::LogBase> truncate_;
-  FlatMap<raft::Index, Proposed> proposed_;
+  std::flat_map<raft::Index, Proposed> proposed_;
   std::map<std::uint64_t, PendingRead> reads_;  ///< keyed by the context passed to Raft::read()
   /// Reads that wait for their index to be applied.
   std::multimap<raft::Index, PendingRead> due_reads_;
@@ -421,7 +421,8 @@ class Range {
   /// Grants serve leases. Exists only on a leader, from its first tick after the election.
   std::optional<LeaseGranter> granter_;
   raft::Term granter_term_ = 0;
-  FlatMap<ReplicaId, LeaseHolder::Report> asked_;  ///< lease requests to answer at the next tick
+  std::flat_map<ReplicaId, LeaseHolder::Report>
+      asked_;  ///< lease requests to answer at the next tick
   /// Replies that wait until all lease holders see their result, by log index.
   std::deque<Held> held_;
   std::uint32_t report_ticks_ = 0;

@@ -28,7 +28,7 @@ void LeaseHolder::surrender() {
 }
 
 LeaseHolder::Report LeaseHolder::report(std::uint64_t now_us) {
-  sent_.erase_if([now_us](const auto& item) {
+  std::erase_if(sent_, [now_us](const auto& item) {
     return item.second + timing::kServeLeaseUs < now_us;  // a grant would have expired by now
   });
   next_number_ = std::max(next_number_, now_us);

@@ -30,12 +30,12 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <flat_map>
 #include <map>
 #include <optional>
 #include <utility>
 #include <vector>
 
-#include "config/base/flat_map.h"
 #include "config/base/ids.h"
 #include "kv/raft/types.h"
 #include "kv/timing.h"
@@ -76,7 +76,7 @@ class LeaseHolder {
   std::uint64_t next_number_ = 1;
   bool surrendered_ = false;
   /// The send time of each report, keyed by report number. Covers one lease period.
-  FlatMap<std::uint64_t, std::uint64_t> sent_;
+  std::flat_map<std::uint64_t, std::uint64_t> sent_;
 };
 
 class LeaseGranter {

@@ -419,7 +419,7 @@ void StoreHost::take_ready(HostReady& ready) {
     }
   }
   taking_.clear();
-  for (auto& [to, packet] : outbox_) ready.packets.push_back(std::move(packet));
+  for (auto&& [to, packet] : outbox_) ready.packets.push_back(std::move(packet));
   outbox_.clear();
   if (!ready.log.empty()) ready.commit = next_commit_++;
 }

@@ -23,6 +23,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <flat_map>
 #include <functional>
 #include <map>
 #include <memory>
@@ -32,7 +33,6 @@
 #include <utility>
 #include <vector>
 
-#include "config/base/flat_map.h"
 #include "config/base/reuse.h"
 #include "kv/range/input.h"
 #include "kv/range/messages.h"
@@ -308,7 +308,7 @@ class StoreHost {
   std::vector<RangeId> touched_;      ///< sorted; ranges that may have output
   std::vector<RangeId> taking_;       ///< the former touched_, during take_ready()
   std::vector<RangeId> unfinished_;   ///< sorted; includes each range that is_unfinished()
-  FlatMap<std::pair<StoreId, bool>, Packet> outbox_;
+  std::flat_map<std::pair<StoreId, bool>, Packet> outbox_;
   HostReady pending_;
   ApplyResult applied_;
   /// The replicas' writes that are not synced yet, in the order of their group commits.

@@ -22,13 +22,13 @@
 
 #include <cstdint>
 #include <deque>
+#include <flat_map>
 #include <map>
 #include <string>
 #include <string_view>
 #include <variant>
 #include <vector>
 
-#include "config/base/flat_map.h"
 #include "config/base/release.h"
 #include "kv/range/reply.h"
 #include "kv/range/requests.h"
@@ -134,7 +134,7 @@ class Router {
   /// queued. New commands on the key join the same queue, which keeps them in order.
   std::map<std::string, Home> homes_;
   /// The range to which each request in flight was sent, by request id.
-  FlatMap<std::uint64_t, RangeId> requests_;
+  std::flat_map<std::uint64_t, RangeId> requests_;
   std::uint64_t next_request_ = 1;
   std::uint64_t now_us_ = 0;
   /// True once tick() has been called. The time is unknown until then, so the timeouts of earlier

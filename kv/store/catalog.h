@@ -10,11 +10,11 @@
 //   g number  an interval of unused keys that remains to be deleted
 #pragma once
 
+#include <flat_map>
 #include <map>
 #include <set>
 #include <vector>
 
-#include "config/base/flat_map.h"
 #include "config/base/result.h"
 #include "kv/store/data_types.h"
 #include "kv/store/engine.h"
@@ -43,7 +43,7 @@ class Catalog {
   /// remains; absent when all is gone.
   void note_deleted(std::uint64_t number, const std::optional<Garbage>& left);
   /// The records to write, by physical key. One without a value is deleted.
-  using Changes = FlatMap<std::string, std::optional<std::string>>;
+  using Changes = std::flat_map<std::string, std::optional<std::string>>;
   const Changes& changes() const { return changes_; }
   void forget_changes() { reuse(changes_); }
 

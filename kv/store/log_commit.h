@@ -3,13 +3,13 @@
 #pragma once
 
 #include <cstdint>
+#include <flat_map>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 
-#include "config/base/flat_map.h"
 #include "kv/store/log_codec.h"
 #include "kv/store/log_types.h"
 
@@ -55,7 +55,7 @@ class CommitBuilder {
   void shrink();
 
   /// The replicas that this commit changes; nullopt marks a removed replica.
-  const FlatMap<ReplicaKey, std::optional<StoredLog>>& changed() const { return changed_; }
+  const std::flat_map<ReplicaKey, std::optional<StoredLog>>& changed() const { return changed_; }
   const Graves& changed_graves() const { return changed_graves_; }
   std::uint64_t entries() const { return entries_; }
   std::uint64_t deleted() const { return deleted_; }
@@ -72,7 +72,7 @@ class CommitBuilder {
   const StoredLogs& logs_;
   const Graves& graves_;
   std::unique_ptr<leveldb::WriteBatch> batch_;
-  FlatMap<ReplicaKey, std::optional<StoredLog>> changed_;
+  std::flat_map<ReplicaKey, std::optional<StoredLog>> changed_;
   Graves changed_graves_;
   std::uint64_t entries_ = 0;
   std::uint64_t deleted_ = 0;

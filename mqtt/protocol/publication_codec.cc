@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstring>
 #include <utility>
 
 namespace skald::mqtt {
@@ -24,9 +25,9 @@ char* write_varint(char* at, std::uint64_t v) {
 char* write_info(char* at, const PublicationInfo& info) {
   *at++ = static_cast<char>(static_cast<unsigned>(info.qos) | (info.retain ? kRetain : 0U) |
                             unsigned{info.marks} << kMarksShift);
-  const std::uint64_t node = info.publisher.epoch.node.value;
-#pragma GCC unroll 8
-  for (int shift = 56; shift >= 0; shift -= 8) *at++ = static_cast<char>((node >> shift) & 0xff);
+  const std::uint64_t node = big_endian(info.publisher.epoch.node.value);
+  std::memcpy(at, &node, sizeof node);
+  at += sizeof node;
 #pragma GCC unroll 6
   for (const std::uint64_t v : {info.publisher.epoch.number.value, info.publisher.session,
                                 info.sequence, info.retain_number, info.stamp_ms, info.expiry_ms}) {

@@ -44,19 +44,19 @@ std::string concealed_url(std::string_view type, std::string_view text) {
     text.remove_prefix(part.size());
     return part;
   };
-  const std::string scheme = take(has(text, "://") ? text.find("://") + 3 : 0);
+  const std::string scheme = take(text.contains("://") ? text.find("://") + 3 : 0);
   std::string login = take(text.rfind('@') + 1);
   const std::string hosts = take(text.find_first_of("/?"));
   std::string path = take(text.find('?'));
   const std::string before_query = take(1);
   const bool is_webhook = type.empty(), is_database = type == "postgresql";
   const auto is_public = [&](std::string_view one) {
-    return has(one, kReference) ||
+    return one.contains(kReference) ||
            (is_database ? is_listed(kOfLibpq, one) : !is_webhook && is_listed(kOfInfluxdb, one));
   };
-  if (!login.empty() && !has(login, kReference) && (has(login, ":") || !is_database))
+  if (!login.empty() && !login.contains(kReference) && (login.contains(":") || !is_database))
     login = std::string(kHidden) + "@";
-  if (is_webhook && path.size() > 1 && !has(path, kReference)) path.assign("/").append(kHidden);
+  if (is_webhook && path.size() > 1 && !path.contains(kReference)) path.assign("/").append(kHidden);
   if (!std::ranges::all_of(pieces_of(text, '&'), is_public)) text = kHidden;
   return scheme + login + hosts + path + before_query + std::string(text);
 }
@@ -72,7 +72,7 @@ std::string concealed(const Id& id, const Definition& whole, std::string_view ke
                       const std::string& text) {
   if (is_path(key)) return std::string(kHidden);
   if (key == "url") return concealed_url(text_in(whole, "type"), text);
-  if (has(text, kReference) || (key == "properties" && is_listed(kOfKafka, text))) return text;
+  if (text.contains(kReference) || (key == "properties" && is_listed(kOfKafka, text))) return text;
   return config::concealed(text, config::find_key(id.section(), key)->secret);
 }
 
@@ -118,7 +118,7 @@ Status check_url(std::string_view type, const std::string& text) {
   for (const auto& [name, value] : url->parameters) {
     // libpq and its server repeat all but the password in their errors. In a user name, libpq
     // splits a reference at its colon.
-    if (name != "password" && has(value, kReference.substr(0, kReference.size() - 1)))
+    if (name != "password" && value.contains(kReference.substr(0, kReference.size() - 1)))
       return Error{"can have a named secret only as its password"};
     if (hides_query || !(is_listed(kOfLibpq, name) || is_listed(kBeforeQuery, name)))
       return Error{"has a parameter that only a node's file can set"};
@@ -130,7 +130,7 @@ Status check_url(std::string_view type, const std::string& text) {
 Status check_new(const Definition& whole, const std::string& key, const std::string& text) {
   if (is_path(key)) return Error{"only a node's file can name a file"};
   if (key == "url") return check_url(text_in(whole, "type"), text);
-  if (key == "properties" && (!is_listed(kOfKafka, text) || has(text, kReference)))
+  if (key == "properties" && (!is_listed(kOfKafka, text) || text.contains(kReference)))
     return Error{"a command cannot set " + config::escaped(text.substr(0, text.find(':'))) +
                  "; Skald fixes the options for batches and acks, and only a node's file can set "
                  "the others"};
@@ -198,11 +198,11 @@ Result<Definition> admitted(const Id& id, Definition wanted, const State& presen
     const std::string hidden = concealed(id, wanted, key, text);
     if (std::ranges::count(mine[key], text) > 0) {
       text = hidden;
-    } else if (text == hidden && has(text, kHidden)) {
+    } else if (text == hidden && text.contains(kHidden)) {
       if (!old[key].empty()) kept = key;
       if (!take_from(id, old, key, text) && present && !has_own_address(id, wanted, own))
         return Error{"is hidden, but the cluster has no such secret to keep; give it in full"};
-    } else if (has(text, kHidden)) {
+    } else if (text.contains(kHidden)) {
       return Error{"has both a hidden and a new secret; give all of it"};
     } else if (std::ranges::count(old[key], text) == 0) {
       return check_new(wanted, key, text);
@@ -232,7 +232,7 @@ Result<Definition> revealed(const Id& id, Definition stored, const State& own,
                             const std::vector<config::SecretOptions>& secrets) {
   Definition mine = has_own_address(id, stored, own) ? *own : Definition{};
   Status done = each_secret(id, stored, [&](const std::string& key, std::string& text) -> Status {
-    if (!has(text, kHidden) || take_from(id, mine, key, text)) return {};
+    if (!text.contains(kHidden) || take_from(id, mine, key, text)) return {};
     return Error{"is hidden; give it by a command, or in a node's file with the same address"};
   });
   if (!done) return done.error();

@@ -21,7 +21,7 @@ std::uint16_t inflight_or(const Settings& settings, std::uint16_t automatic) {
 codec::Will down_at(const std::string& topic) {
   codec::Will will;
   will.topic = topic;
-  will.payload.assign(1, '0');  // GCC 12 warns wrongly of an overlap when "0" is assigned
+  will.payload = "0";
   will.delay_s = kDownAfterS;
   will.qos = codec::QoS::at_least_once;
   will.retain = true;

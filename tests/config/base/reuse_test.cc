@@ -1,14 +1,11 @@
-// Tests reuse(), and FlatMap against std::map.
+// Tests reuse().
 #include "config/base/reuse.h"
 
 #include <boost/test/unit_test.hpp>
-#include <map>
+#include <flat_map>
 #include <optional>
 #include <string>
 #include <vector>
-
-#include "config/base/flat_map.h"
-#include "config/base/random.h"
 
 namespace skald::reuse_test {
 namespace {
@@ -25,23 +22,13 @@ BOOST_AUTO_TEST_CASE(reused_values_are_empty_and_keep_only_little_memory) {
   BOOST_TEST(text.capacity() == std::string().capacity());
 }
 
-BOOST_AUTO_TEST_CASE(a_flat_map_behaves_like_a_map) {
-  Random random(1);
-  FlatMap<std::uint64_t, int> flat;
-  std::map<std::uint64_t, int> map;
-  for (int i = 0; i < 2000; ++i) {
-    const std::uint64_t key = random.below(20);
-    BOOST_REQUIRE(flat.contains(key) == map.contains(key));
-    if (random.one_in(2)) {
-      flat[key] += i;
-      map[key] += i;
-    } else {
-      flat.erase(key);
-      map.erase(key);
-    }
-    using Pairs = std::vector<std::pair<std::uint64_t, int>>;
-    BOOST_REQUIRE(Pairs(flat.begin(), flat.end()) == Pairs(map.begin(), map.end()));
-  }
+BOOST_AUTO_TEST_CASE(so_are_flat_maps) {
+  std::flat_map<std::size_t, int> small{{1, 1}}, large;
+  for (std::size_t key = 0; key < kReusedBytes; ++key) large[key] = 1;
+  reuse(small, large);
+  BOOST_TEST((small.empty() && large.empty()));
+  BOOST_TEST(small.values().capacity() > 0U);
+  BOOST_TEST(large.keys().capacity() + large.values().capacity() == 0U);
 }
 
 }  // namespace

@@ -536,13 +536,12 @@ void MqttNode::rebuild(NodeId successor, ClusterId cluster) {
   MqttNode& blank = cluster_.node(successor);
   blank.address = address;
   blank.supported_level = supported_level;
-  Directory fresh;  // not an initializer list, of which GCC 12 warns wrongly
-  fresh.cluster = cluster;
-  fresh.members = directory_.members;
-  fresh.removed = directory_.removed;
-  fresh.rebuilt_ms = wall_us() / 1000;
-  fresh.set_aside_bytes = health_.is_apart() ? used_disk() : directory_.set_aside_bytes;
-  blank.directory_ = std::move(fresh);
+  blank.directory_ = {
+      .cluster = cluster,
+      .members = directory_.members,
+      .removed = directory_.removed,
+      .rebuilt_ms = wall_us() / 1000,
+      .set_aside_bytes = health_.is_apart() ? used_disk() : directory_.set_aside_bytes};
   on_rebuild(blank);
 }
 
