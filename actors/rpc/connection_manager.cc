@@ -302,7 +302,7 @@ void ConnectionManager::learn(const gossip::Hello& theirs) {
     hello_.counters = counters;
   });
   clock_.hear(theirs);
-  const std::string_view text = difference(hello_, theirs);
+  const std::string_view text = gossip::difference(hello_, theirs);
   if (!text.empty() && is_news(std::to_string(theirs.node.value) + " differs", ""))
     log_warning("cluster: {} {}", describe(theirs), text);
 }
