@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "actors/http/trust.h"
 #include "actors/process/clock.h"
 #include "config/base/assert.h"
 
@@ -196,7 +197,7 @@ void Client::start(Request request) {
   set(CURLOPT_USERAGENT, "skald");
   // Ignore proxies from environment variables: passwords must not pass through them.
   set(CURLOPT_PROXY, "");
-  if (!options_.ca_file.empty()) set(CURLOPT_CAINFO, options_.ca_file.c_str());
+  trust_only(handle, options_.ca_file);
   ++counters_.requests;
   SKALD_ASSERT(curl_multi_add_handle(multi_, handle) == CURLM_OK);
   running_.push_back(std::move(exchange));

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "actors/http/trust.h"
 #include "actors/process/clock.h"
 #include "actors/sink/target.h"
 #include "config/base/assert.h"
@@ -96,12 +97,11 @@ class HttpTarget final : public Target {
     for (const auto& [option, text] : {std::pair(CURLOPT_URL, &options().url),
                                        {CURLOPT_USERNAME, &options().user},
                                        {CURLOPT_PASSWORD, &options().password},
-                                       {CURLOPT_CAINFO, &options().ca_file},
                                        {CURLOPT_SSLCERT, &options().certificate_file},
                                        {CURLOPT_SSLKEY, &options().key_file}}) {
       if (!text->empty()) set(option, text->c_str());
     }
-    if (!options().ca_file.empty()) set(CURLOPT_CAPATH, static_cast<char*>(nullptr));
+    http::trust_only(easy_, options().ca_file);
     set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(body.size()));
     set(CURLOPT_POSTFIELDS, body.data());
     set(method, 1L);

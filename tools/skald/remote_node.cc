@@ -8,6 +8,7 @@
 #include <memory>
 #include <utility>
 
+#include "actors/http/trust.h"
 #include "config/base/free_by.h"
 #include "config/base/hex.h"
 #include "config/base/release.h"
@@ -88,9 +89,7 @@ class ApiLink {
     set(CURLOPT_LOW_SPEED_TIME, 60L);
     set(CURLOPT_ERRORBUFFER, error_);
     set(CURLOPT_WRITEFUNCTION, &receive);
-    if (node.ca_file.empty()) return;
-    set(CURLOPT_CAINFO, node.ca_file.c_str());
-    set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
+    actors::http::trust_only(curl_.get(), node.ca_file);
   }
 
   Result<std::string> post(const std::string& operation, const std::string& query) {
