@@ -135,10 +135,10 @@ constexpr Key kKeys[] = {
   {"listener", "psk_hint", in_listener<&Listener::psk_hint>, 0, 255, "",
    "identity hint that TLS 1.2 sends to clients; empty = none", {}},
   {"listener", "user_from", in_listener<&Listener::user_from>, 0, 0, "",
-   "source of the user name: CONNECT, or the client's certificate (its common name, or the first "
-   "subject alternative name of the chosen kind); `fingerprint` admits only the certificates of "
-   "stored users, and needs no `client_ca_file`; `psk_identity` is the name of the client's "
-   "pre-shared key; a certificate or key replaces the password", kUserFrom},
+   "source of the user name: CONNECT, or the client's certificate (its most specific common name, "
+   "or the first subject alternative name of the chosen kind); `fingerprint` admits only the "
+   "certificates of stored users, and needs no `client_ca_file`; `psk_identity` is the name of the "
+   "client's pre-shared key; a certificate or key replaces the password", kUserFrom},
   {"listener", "cut_user_names", in_listener<&Listener::cut_user_names>, 0, 1, "",
    "ignore a user name from its first `?` on, where AWS's SDKs append their version", {}},
   {"listener", "access_tokens", in_listener<&Listener::access_tokens>, 0, 1, "",
@@ -301,8 +301,8 @@ constexpr Key kKeys[] = {
    "take a null `expire_at`, `acl` or `client_attrs` from `http_url` as absent; a null tenant is "
    "refused all the same", {}, kReload},
   {"auth", "http_ca_file", in<kAuth, &A::http_ca_file>, 0, kMaxPath, "",
-   "CA certificates (PEM) for verifying the HTTP services and `token_jwks_url`; empty = the "
-   "system's trust store", {}, kReload},
+   "the only CA certificates (PEM) that are trusted for the HTTP services, `token_jwks_url` and "
+   "`admin.login_jwks_url`; empty = the system's trust store", {}, kReload},
   {"auth", "http_timeout_ms", in<kAuth, &A::http_timeout_ms>, 10, 60'000, "ms",
    "timeout for the HTTP services; a request that times out grants nothing", {}, kReload},
   {"auth", "http_requests", in<kAuth, &A::http_requests>, 1, 1024, "",

@@ -1,5 +1,6 @@
 #include "actors/net/certificates.h"
 
+#include <fmt/format.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
@@ -43,7 +44,7 @@ std::vector<Paper> read_all(const std::string& path, auto read, std::size_t most
   if (stat(path.c_str(), &status) != 0 || !S_ISREG(status.st_mode)) return all;
   const File file(BIO_new_file(path.c_str(), "r"));
   while (file && all.size() < most) {
-    Paper one(read(file.get(), nullptr, nullptr, nullptr));
+    Paper one(read(file.get(), nullptr, &no_password, nullptr));
     if (!one) break;
     all.push_back(std::move(one));
   }
@@ -235,6 +236,10 @@ Result<Certificates> load_certificates(const config::Listener& listener) {
     read.keys = std::make_shared<const config::SharedKeys>(std::move(*keys));
     require_keys(read.context.get(), listener.psk_hint);
     warn_if_public(listener.psk_file, "the pre-shared keys", read);
+  } else {
+    const std::unique_ptr<SSL_CTX, FreeBy<SSL_CTX_free>> client(SSL_CTX_new(TLS_client_method()));
+    read.trial = try_handshake(listener.certificate_file, read.context.get(), client.get());
+    if (!read.trial) read.warnings.push_back(read.trial.error().message);
   }
   const auto authorities = add_authorities(listener.client_ca_file, read.expiries);
   if (!listener.revoked_file.empty()) add_lists(listener.revoked_file, authorities, read.expiries);
@@ -251,6 +256,23 @@ std::vector<Expiry> outgoing_expiries(const config::Options& options) {
   std::ranges::for_each(options.sinks, read);
   add_authorities(options.auth.http_ca_file, all, kOwnAuthoritiesMax);
   return all;
+}
+
+Status check_outgoing_keys(const config::Options& options) {
+  const auto check = [](std::string_view table, const auto& clients) -> Status {
+    for (const auto& one : clients) {
+      const auto own = read_all<Certificate>(one.certificate_file, &PEM_read_bio_X509_AUX, 1);
+      const auto key = read_all<std::unique_ptr<EVP_PKEY, FreeBy<EVP_PKEY_free>>>(
+          one.key_file.empty() ? one.certificate_file : one.key_file, &PEM_read_bio_PrivateKey, 1);
+      if (own.empty() || key.empty() || X509_check_private_key(own[0].get(), key[0].get()) == 1)
+        continue;
+      return Error{fmt::format("[[{}]] {}: {}", table, one.name,
+                               wrong_key(one.certificate_file, one.key_file).message)};
+    }
+    return {};
+  };
+  if (Status checked = check("bridge", options.bridges); !checked) return checked;
+  return check("sink", options.sinks);
 }
 
 Expiry validity_of(const X509* certificate, const std::string& file, Expiry::Kind kind) {
@@ -277,8 +299,23 @@ std::string text_of_name(const X509_NAME* name) {
 
 std::string common_name_of(const X509* certificate) {
   const X509_NAME* subject = X509_get_subject_name(certificate);
-  const int at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
-  return at < 0 ? "" : text_of(X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at)));
+  std::vector<const X509_NAME_ENTRY*> names;
+  bool begins_at_root = false, ends_at_root = false;
+  for (int i = 0; i < X509_NAME_entry_count(subject); ++i) {
+    const X509_NAME_ENTRY* entry = X509_NAME_get_entry(subject, i);
+    const int kind = OBJ_obj2nid(X509_NAME_ENTRY_get_object(entry));
+    if (kind == NID_commonName) names.push_back(entry);
+    if (kind == NID_domainComponent || kind == NID_countryName || kind == NID_organizationName)
+      (names.empty() ? begins_at_root : ends_at_root) = true;
+  }
+  if (names.empty()) return {};
+  // X.501 begins a name at the root, but `openssl req -subj` keeps whichever order was typed. A
+  // wrong guess would give all members of a group its name. Names joined by "+" have no order.
+  if (begins_at_root) std::ranges::reverse(names);
+  if (names.size() > 1 && (begins_at_root == ends_at_root ||
+                           X509_NAME_ENTRY_set(names[0]) == X509_NAME_ENTRY_set(names[1])))
+    return {};
+  return text_of(X509_NAME_ENTRY_get_data(names[0]));
 }
 
 std::string fingerprint_of(const X509* certificate) {

@@ -71,7 +71,12 @@ const char* Listener::why_untrusted(const Transport& transport, std::uint32_t& v
 }
 
 Result<Certificates> Listener::read_certificates() const {
-  return has_tls() ? load_certificates(options_) : Certificates{};
+  auto read = has_tls() ? load_certificates(options_) : Certificates{};
+  // A start only warns of a failed trial. A reload must not lock out the clients that work now.
+  const std::lock_guard lock(mutex_);
+  if (read && !read->trial && certificates_.context && certificates_.trial)
+    return read->trial.error();
+  return read;
 }
 
 void Listener::use(Certificates certificates) {

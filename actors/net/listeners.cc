@@ -1,7 +1,11 @@
 #include "actors/net/listeners.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <utility>
+
+#include "actors/net/tls_files.h"
+#include "config/listeners.h"
 
 namespace skald::actors::net {
 
@@ -25,6 +29,30 @@ Error in_section(const char* section, const Error& error) {
 }
 
 }  // namespace
+
+Result<std::vector<std::string>> check_listeners(const config::Options& options) {
+  std::vector<config::Listener> all = options.listeners;
+  if (options.admin.port != 0) all.push_back(listener_of(options.admin));
+  const auto is_out_of_reach = [](const std::string& file) {
+    return !file.empty() && !check_readable("", file);
+  };
+  std::vector<std::string> warnings;
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    const config::Listener& one = all[i];
+    if (!config::has_tls(one.protocol)) continue;
+    const auto read = load_certificates(one);
+    if (read) {
+      warnings.append_range(read->warnings);
+      continue;
+    }
+    const Error error =
+        in_section(i < options.listeners.size() ? "[[listener]]" : "[admin]", read.error());
+    const auto files = {one.certificate_file, one.key_file, one.client_ca_file, one.revoked_file};
+    if (std::ranges::none_of(files, is_out_of_reach)) return error;
+    warnings.push_back(error.message);
+  }
+  return warnings;
+}
 
 Status Listeners::make(const config::Options& options) {
   for (const config::Listener& one : options.listeners) {

@@ -14,6 +14,10 @@
 
 namespace skald::actors::net {
 
+/// Loads the TLS files of all listeners for `--check`, and returns the warnings. A certificate or
+/// key that cannot be read is only a warning, because the check may run on another machine.
+Result<std::vector<std::string>> check_listeners(const config::Options& options);
+
 class Listeners {
  public:
   /// Creates the listeners and reads their certificates. Call it once, before any other function.

@@ -1,11 +1,13 @@
 #include "actors/net/node_certificates.h"
 
+#include <fmt/format.h>
 #include <openssl/err.h>
 #include <openssl/x509.h>
 
 #include "actors/net/certificates.h"
 #include "actors/net/chain.h"
 #include "actors/net/tls_files.h"
+#include "gossip/hello.h"
 
 namespace skald::actors::net {
 
@@ -67,6 +69,12 @@ Result<std::vector<Expiry>> check_own_chain(const config::ClusterOptions& cluste
   if (!cluster.revoked_file.empty() && !has_list_of(chain, check->get())) {
     return Error{"revoked_file " + cluster.revoked_file +
                  ": holds no revocation list of the authority that has signed " + setting};
+  }
+  const Status tried =
+      try_handshake(cluster.certificate_file, context, context, gossip::kNodeDnsName);
+  if (!tried) {
+    return Error{fmt::format("{}; a node needs the DNS name {}, and server and client use",
+                             tried.error().message, gossip::kNodeDnsName)};
   }
   std::vector<Expiry> expiries;
   for (int i = 0; i < sk_X509_num(chain); ++i) {

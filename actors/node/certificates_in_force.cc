@@ -17,6 +17,7 @@ std::int64_t machine_s() { return static_cast<std::int64_t>(Clock::wall_ms() / 1
 
 Status CertificatesInForce::begin() {
   if (Status made = node_.listeners.make(node_.options); !made) return made;
+  if (Status checked = net::check_outgoing_keys(node_.options); !checked) return checked;
   auto of_cluster = read_of_cluster(node_.options);
   if (!of_cluster) return of_cluster.error();
   of_cluster_ = std::move(*of_cluster);
@@ -30,6 +31,7 @@ Status CertificatesInForce::renew(const config::Options& wanted) {
   refused_.clear();
   auto of_listeners = node_.listeners.read_certificates();
   if (!of_listeners) return of_listeners.error();
+  if (Status checked = net::check_outgoing_keys(wanted); !checked) return checked;
   auto of_cluster = read_of_cluster(wanted);
   if (!of_cluster) return of_cluster.error();
   std::vector<net::Expiry> read = of_cluster->expiries;

@@ -14,8 +14,9 @@
 #include <vector>
 
 #include "actors/cluster/balancer_library.h"
+#include "actors/net/certificates.h"
+#include "actors/net/listeners.h"
 #include "actors/net/node_certificates.h"
-#include "actors/net/psk.h"
 #include "actors/node/node.h"
 #include "actors/process/allocator.h"
 #include "actors/process/capacity.h"
@@ -187,16 +188,17 @@ skald::actors::Supervision supervision() {
   return found;
 }
 
-/// Prints the error of the first `psk_file` that has one.
-bool has_sound_keys(const skald::config::Options& options) {
-  for (const skald::config::Listener& listener : options.listeners) {
-    if (listener.psk_file.empty()) continue;
-    if (const auto keys = skald::actors::net::read_shared_keys(listener); !keys) {
-      std::fprintf(stderr, "%s\n", skald::config::escaped(keys.error().message).c_str());
-      return false;
-    }
-  }
-  return true;
+/// Reads the TLS files as a start does, and prints their warnings.
+skald::Status check_tls_files(const skald::config::Options& options) {
+  namespace net = skald::actors::net;
+  const auto warnings = net::check_listeners(options);
+  if (!warnings) return warnings.error();
+  for (const std::string& line : *warnings)
+    std::fprintf(stderr, "warning: %s\n", skald::config::escaped(line).c_str());
+  const auto of_cluster = net::load_node_certificates(
+      options.cluster, skald::gossip::common_name(options.cluster.env, options.node.name));
+  if (!of_cluster) return of_cluster.error();
+  return net::check_outgoing_keys(options);
 }
 
 /// Prints a warning for each sink whose secrets cannot be loaded, or whose queue would be lost in a
@@ -240,12 +242,8 @@ int run_node(NodeArguments arguments) {
       std::fprintf(stderr, "%s\n", skald::config::escaped(line).c_str());
     }
     if (!unreadable.empty()) return 1;
-    if (!has_sound_keys(loaded->options)) return 1;
-    const skald::config::ClusterOptions& cluster = loaded->options.cluster;
-    const auto certificates = skald::actors::net::load_node_certificates(
-        cluster, skald::gossip::common_name(cluster.env, loaded->options.node.name));
-    if (!certificates) {
-      std::fprintf(stderr, "%s\n", skald::config::escaped(certificates.error().message).c_str());
+    if (const auto checked = check_tls_files(loaded->options); !checked) {
+      std::fprintf(stderr, "%s\n", skald::config::escaped(checked.error().message).c_str());
       return 1;
     }
   }

@@ -57,6 +57,8 @@ Admission examine(const Directory& directory, const codec::Connect& connect, con
                                                                   .user = *origin.certified_user,
                                                                   .signed_ms = origin.certified_ms})
                                             : directory.unrestricted();
+    if (origin.certified_user == "")
+      result.why = "its certificate has no name for user_from, or common names in an unclear order";
     if (result.identity != nullptr) result.outcome = Admission::Outcome::admit;
     return result;
   }
