@@ -34,9 +34,9 @@ TESTED_BY = [
     (r"\./dev deb", DEB_TEST, "def build("),
     (r"(sudo )?apt install \./\S*skald_\S+\.deb", DEB_TEST, "def installs("),
     (r"\./dev image", "tests/tools/deploy/container.py", "write_native_archive(program"),
-    (r"helm upgrade skald tools/deploy/helm/skald --reset-then-reuse-values --set level=4",
+    (r"helm upgrade skald tools/deploy/helm/skald --reset-then-reuse-values --set level=5",
      PODS_TEST, "def next_release("),
-    (r"skald ctl level 4", "tests/upgrade/pinned_test.py", '"level", str(LEVEL)'),  # from level 3
+    (r"skald ctl level 5", "tests/upgrade/pinned_test.py", '"level", str(LEVEL)'),  # from level 3
     # These read the block from the page, and run it under a real systemd or Podman.
     (r"systemctl status skald", VM_PACKAGE, 'follow("systemctl status skald"'),
     (r"sudo (systemctl reload|journalctl -u) skald.*", VM_PACKAGE, 'follow("systemctl reload'),

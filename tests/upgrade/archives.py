@@ -215,7 +215,7 @@ def unpack(name, place):
 @contextlib.contextmanager
 def unpacked(name, count=1):
     """For the nodes, the archive is an hour old. Its sessions of MQTT 3 last only 60 days."""
-    # Release 1.2.0 opens some of the older archives, and refuses the settings of level 4.
+    # Each archive opens with the settings with which it was written.
     with pin.configured(count, has_level_4=name.startswith("2.")) as cluster:
         unpack(name, place := cluster.folder.name)
         written = os.path.getmtime(f"{place}/contents.json")

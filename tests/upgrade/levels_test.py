@@ -2,7 +2,10 @@
 import os
 import random
 import shutil
+import socket
+import socketserver
 import sys
+import threading
 
 from tests.tools.deploy.load import Load
 from tests.upgrade.releases import LEVEL, OLDEST, answers, await_level, expect_refusal, roll, stop
@@ -66,6 +69,31 @@ def test_a_single_node_and_its_backups():
 def test_no_cluster_is_founded_below_the_oldest_level():
     code, _, error = run("node", "--check", env={"SKALD_NODE__FOUNDING_LEVEL": str(OLDEST - 1)})
     check(code == 1 and f"must be 0, or at least {OLDEST}" in error, error)
+
+
+@OWN
+def test_ctl_changes_nothing_on_a_node_before_the_previous_release():
+    class Relay(socketserver.StreamRequestHandler):
+        """Hides the node's supported level, which then counts as the oldest."""
+
+        def handle(self):
+            head = self.rfile.read(4)
+            with socket.socket(socket.AF_UNIX) as node, node.makefile("rb") as answer:
+                node.connect(f"{place}/data/ctl")
+                node.sendall(head + self.rfile.read(int.from_bytes(head)))
+                self.wfile.write(answer.read().replace(b"supported_level", b"another_unknown"))
+
+    with (folder() as place, Node(arguments=("--port", "0", "--data", f"{place}/data")),
+          socketserver.UnixStreamServer(f"{place}/ctl", Relay) as relay):
+        threading.Thread(target=relay.serve_forever).start()
+        try:
+            for words in (("user", "add", "ann"), ("ban", "client", "x", "--dry-run"),
+                          ("erase", "--user", "ann", "--yes"), ("send", "lamp", "a", "on")):
+                said = ctl(place, *words, fails=True)
+                check("use the `skald ctl` of that release" in said, f"{words}: {said}")
+            equal(ask(place, "users")["users"], [], "users")
+        finally:
+            relay.shutdown()
 
 
 @slow

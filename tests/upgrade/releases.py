@@ -6,7 +6,8 @@ from tests.upgrade import stored
 from tools.testbed import READY, Node, WireError, ask, check, ctl, equal, until
 
 OLDEST = 3  # kOldestLevel
-LEVEL = 4  # kLevelNow
+LEVEL = 5  # kLevelNow
+PREVIOUS = LEVEL - 1  # kPreviousLevel
 
 
 def expect_refusal(node):

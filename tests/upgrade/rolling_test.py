@@ -1,8 +1,8 @@
 """A cluster of the last release rolls to this build and back under load. Nothing is lost, and the
 replicas of both builds hold equal data. What it has stored outlasts a raise of the level.
 
-SKALD_BASE names the program of that release; `./dev upgrade` sets it. Without it, this build plays
-both parts at that release's level, with less load."""
+SKALD_BASE names the program of that release; `./dev upgrade` sets it. The clusters then run at each
+level that both support. Without it, this build plays both parts at one level, with less load."""
 import contextlib
 import os
 import random
@@ -12,18 +12,16 @@ import tomllib
 
 from tests.mqtt.connectors.sink.real.targets import Http
 from tests.tools.deploy.load import Load
-from tests.upgrade import archives, level_2, mixed_load, stored
-from tests.upgrade.releases import (LEVEL, OLDEST, answers, await_level, expect_refusal,
+from tests.upgrade import level_2, mixed_load, stored
+from tests.upgrade.releases import (LEVEL, OLDEST, PREVIOUS, answers, await_level, expect_refusal,
                                     read_replicas, roll, stop)
 from tests.wire.auth.guarded import user
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.messages import acked
-from tools.testbed import (READY, Cluster, Node, Skip, ask, check, ctl, equal, free_ports, manage,
-                           until)
+from tools.testbed import READY, Cluster, Node, ask, check, ctl, equal, free_ports, manage, until
 
 BASE = os.environ.get("SKALD_BASE")
-BASE_LEVEL = 3
-AT_BASE_LEVEL = {"node.founding_level": BASE_LEVEL}
+SHARED_LEVELS = range(OLDEST, LEVEL)
 STEPS = 20 if BASE else 3  # of each kind of load, after each restart
 COMPARED = {"inbox route", "queue route", "route tombstone", "user", "session", "subscription",
             "message", "payload", "queue header", "member", "block", "retained",
@@ -31,11 +29,11 @@ COMPARED = {"inbox route", "queue route", "route tombstone", "user", "session", 
 
 
 @contextlib.contextmanager
-def old_cluster():
+def old_cluster(level):
     with Http() as target, Node(1) as far, Cluster(loops=1, admin=True, start=False) as cluster:
         for config, port in zip(cluster.configs, free_ports(3)):
             config.write(port=port, preamble=user("load") + mixed_load.configuration(target, far))
-        cluster.start_all(program=BASE, env=None if BASE else AT_BASE_LEVEL)
+        cluster.start_all(program=BASE, env={"node.founding_level": level})
         cluster.wait_until_ready(READY)
         until(lambda: cluster.has_voters(3), "three voters", READY)
         yield cluster, (target, far)
@@ -63,11 +61,8 @@ def roll_slowly(cluster, mixed, program, indexes=(0, 1, 2)):
         mixed.proceed(STEPS)
 
 
-@slow
-@OWN
-@memory(400)
-def test_a_cluster_rolls_in_and_back_and_its_replicas_are_equal():
-    with old_cluster() as (cluster, peers):
+def rolls_in_and_back(level):
+    with old_cluster(level) as (cluster, peers):
         with under_load(cluster, peers) as (load, mixed):
             level_2.store(cluster.data(0), cluster.nodes[1], "load")
             roll_slowly(cluster, mixed, None)
@@ -81,9 +76,17 @@ def test_a_cluster_rolls_in_and_back_and_its_replicas_are_equal():
         equal(COMPARED - stored.kinds_of(nodes[0]), set(), "kinds that were not compared")
         print(f"   equal on 3 nodes: {sum(one.part == 'record' for one in nodes[0])} records of "
               f"{len(stored.applied_of(nodes[0]))} ranges")
-        await_level(cluster.data(0), BASE_LEVEL)
+        await_level(cluster.data(0), level)
         load.verify_away(load.acknowledged)
         print("  ", mixed.verify())
+
+
+@slow
+@OWN
+@memory(400)
+def test_a_cluster_rolls_in_and_back_and_its_replicas_are_equal():
+    for level in SHARED_LEVELS if BASE else (PREVIOUS,):
+        rolls_in_and_back(level)
 
 
 def export_shows_the_files(cluster):
@@ -120,11 +123,8 @@ def features_work(cluster):
           "Session Present after an end in bulk")
 
 
-@slow
-@OWN
-@memory(400)
-def test_a_cluster_rolls_in_and_is_raised_and_the_features_work():
-    with old_cluster() as (cluster, peers):
+def rolls_in_and_is_raised(level):
+    with old_cluster(level) as (cluster, peers):
         with under_load(cluster, peers) as (load, mixed):
             level_2.store(cluster.data(0), cluster.nodes[1], "load")
             for program in (None, BASE, None) if BASE else ():
@@ -137,6 +137,14 @@ def test_a_cluster_rolls_in_and_is_raised_and_the_features_work():
             features_work(cluster)
         load.verify_away(load.acknowledged)
         print("  ", mixed.verify())
+
+
+@slow
+@OWN
+@memory(400)
+def test_a_cluster_rolls_in_and_is_raised_and_the_features_work():
+    for level in SHARED_LEVELS if BASE else (OLDEST,):
+        rolls_in_and_is_raised(level)
 
 
 @OWN
@@ -162,7 +170,8 @@ def test_the_comparison_finds_another_value_and_another_key():
 @slow
 @OWN
 def test_only_data_of_its_level_goes_back_to_the_last_release():
-    for level, env in ((BASE_LEVEL, AT_BASE_LEVEL), (LEVEL, None)):
+    for level in (*SHARED_LEVELS, LEVEL):
+        env = {"node.founding_level": level} if level < LEVEL else None
         with folder() as place:
             with Node(arguments=("--port", "0", "--data", f"{place}/data"), env=env) as node:
                 acked(node.client(), "kept", "value", retain=True)
@@ -174,43 +183,6 @@ def test_only_data_of_its_level_goes_back_to_the_last_release():
                 with Node(arguments=arguments, program=BASE if level < LEVEL else None) as node:
                     check(node.subscriber("kept").next().payload == b"value", "the message")
                     await_level(words[0], level)
-
-
-@slow
-@OWN
-@memory(400)
-def test_a_node_joins_a_cluster_below_the_oldest_level_only_after_the_raise():
-    if not BASE:
-        raise Skip("only SKALD_BASE can found such a cluster")
-    with Cluster(2, loops=1, admin=True, start=False) as cluster:
-        for index in range(2):
-            cluster.configure(index, cluster.seeds[:1])
-        cluster.start(0, program=BASE, env={"node.founding_level": OLDEST - 1})
-        cluster.wait_until_ready(READY)
-        acked(cluster.nodes[0].client(), "kept", "value", retain=True)
-        node = cluster.start(1)
-        node.wait_for_log(f"has level {OLDEST - 1}, but .* Run Skald 1.2.0", READY)
-        check(not os.path.exists(f"{cluster.data(1)}/CLUSTER"), "it has not joined")
-        answers(cluster.data(0), f"the level is {OLDEST}", OLDEST)
-        cluster.wait_until_ready(READY)
-        equal(node.subscriber("kept").next().payload, b"value", "the retained message")
-
-
-@slow
-@OWN
-def test_a_refused_directory_opens_when_the_advice_is_followed():
-    if not BASE:
-        raise Skip("the advice is to run SKALD_BASE")
-    with archives.unpacked("level-2") as cluster:
-        data = cluster.data(0)
-        archives.directory_is_refused(cluster.folder.name, data)
-        cluster.start(0, program=BASE).wait_until_it_serves()
-        answers(data, f"the level is {OLDEST}", OLDEST)
-        await_level(data, OLDEST)
-        stop(cluster, 0)
-        cluster.start_all()
-        archives.all_is_there(cluster)
-        level_2.find(data, cluster.nodes[0], "alice")
 
 
 if __name__ == "__main__":

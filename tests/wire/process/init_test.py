@@ -54,7 +54,7 @@ def test_a_new_machine_gets_the_edits_but_no_role_or_zone():
     with folder() as place:
         succeed("init", "--dir", place, "--env", "Plant", "a=10.0.0.1")
         file = pathlib.Path(place, "a/skald.toml")
-        role = '[[role]]\nname = "device"\nrules = ["allow all x"]\n'  # as 1.2.0 wrote it
+        role = '[[role]]\nname = "device"\nrules = ["allow all x"]\n'
         file.write_text(file.read_text().replace("[node]\n", '[node]\nzone = "x"\n').replace(
             "[admin]", f"{role}[mqtt]\nmax_inflight = 77\n[admin]"))
         succeed("init", "--dir", place, "--add", "b=b.example.org", "c=fd00::3")
