@@ -18,6 +18,7 @@ import traceback
 
 from tests.docs.elsewhere import PODS_TEST
 from tests.docs.terminal import Terminal
+from tests.upgrade.releases import LEVEL
 from tools.testbed import ROOT, Server, check, elapse, equal, until
 
 from .container import Image, password_in
@@ -32,7 +33,6 @@ from .registry import REGISTRY, push, start_registry
 from .release import Release
 
 WILL_GRACE = 30  # seconds that a client has to come back when a node has sent it away
-CHART_1_2 = "b16d0a93885afda59099aae8f31f33179598fd7e"
 AUTOSCALED = "edge.enabled=true,edge.autoscaling.enabled=true"
 MISTAKES = {
     f"{AUTOSCALED},edge.autoscaling.minReplicas=9": "minReplicas",
@@ -244,9 +244,10 @@ class Story:
         image = Image(f"{os.path.dirname(self.program)}/tests/upgrade/skald-trial",
                       f"{self.folder}/trial")
         push(image, image.tag)
-        self.release.upgrade(f"image.tag={image.tag},level=5")  # the Job has to await the rollout
+        # The Job has to await the rollout.
+        self.release.upgrade(f"image.tag={image.tag},level={LEVEL + 1}")
         self.release.wait(3)
-        equal({pod.ctl("status")["level"] for pod in self.release.pods()}, {5}, "levels")
+        equal({pod.ctl("status")["level"] for pod in self.release.pods()}, {LEVEL + 1}, "levels")
 
     def scale(self, count):
         staying = self.release.pods()[:count]
@@ -434,30 +435,33 @@ class Story:
     def session_away(self):
         self.load.verify_away(self.load.acknowledged)
 
-    def from_chart_1_2(self):
-        """The upgrade asks first, and a user without a role can keep its rights."""
+    def from_last_chart(self):
+        """Under load. The chart refuses to add volumes for backups, or to skip a release."""
         self.load.running = False
         self.release.uninstall()
         self.release = release = Release(self.api, self.pods, "old")
         os.mkdir(old := f"{self.folder}/old")
-        run("git", "-c", "safe.directory=*", "archive", "-o", f"{old}.tar", CHART_1_2, "tools",
-            cwd=ROOT)
+        base = read(f"{ROOT}/tests/upgrade/BASE").strip()
+        run("git", "-c", "safe.directory=*", "archive", "-o", f"{old}.tar", base, "tools", cwd=ROOT)
         run("tar", "-xf", f"{old}.tar", cwd=old)
-        push(Image(self.old_program, old), "1.2.0")
-        release.install(chart=f"{old}/tools/deploy/helm/skald")
+        push(Image(self.old_program, old), "last")
+        release.install("--set", "image.tag=last,backup.size=,config.auth.default_role=all",
+                        chart=f"{old}/tools/deploy/helm/skald")
         release.wait(3)
         self.load, self.killed = Load(release.address, release.pod(0).add_user("load")), False
-        answers = ["config.auth.default_role=all", "backup.size="]
-        for given, missing in (answers, reversed(answers)):
-            said = attempt("helm", "upgrade", "skald", CHART, "--reset-then-reuse-values",
-                           "--set", given).stderr
-            check(missing in said and given not in said, f"an upgrade without {missing}: {said}")
-        release.upgrade(*answers)
+        run("kubectl", "label", "--overwrite", "statefulset/skald", "helm.sh/chart=skald-1.2.0")
+        upgrade = ("helm", "upgrade", "skald", CHART, "--reset-then-reuse-values")
+        said = attempt(*upgrade).stderr
+        check("one release at a time" in said, f"an upgrade that skips a release: {said}")
+        run("kubectl", "label", "statefulset/skald", "helm.sh/chart-")
+        said = attempt(*upgrade, "--set", "backup.size=1Gi").stderr
+        check("backup.size=" in said, f"an upgrade that adds volumes: {said}")
+        release.upgrade(f"image.tag={self.image.tag}")
         release.wait(3)
         self.wait_for_backups()
 
     def own_volumes_later(self):
-        """For the release of from_chart_1_2, whose backups share the volumes of the data."""
+        """For the release of from_last_chart, whose backups share the volumes of the data."""
         self.terminal.follow("kubectl debug")
         until(lambda: not self.pods.get("old", "rescue"), "the copy ends", 120)
         # The guide ends the copy's `sleep` by a signal.
@@ -471,7 +475,7 @@ class Story:
 STEPS = ["safe_defaults", "added_values", "rolling_update", "swapped_secrets", "wrong_key",
          "upgrade", "grow", "shrink", "grow", "eviction", "rollback", "edge_pool", "late_wills",
          "all_killed", "lost_volume", "replaced_volume", "restore_in_place", "reinstall", "restore",
-         "options", "lost_volume", "down_to_one", "session_away", "from_chart_1_2",
+         "options", "lost_volume", "down_to_one", "session_away", "from_last_chart",
          "own_volumes_later"]
 
 
@@ -484,7 +488,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program")
     parser.add_argument("steps", nargs="*", default=STEPS, help=f"default: {' '.join(STEPS)}")
-    parser.add_argument("--old", help="the program 1.2.0, for from_chart_1_2; default: the same")
+    parser.add_argument("--old", help="the last release, for from_last_chart; default: the same")
     arguments = parser.parse_intermixed_args()
 
     def test(folder):
