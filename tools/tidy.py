@@ -271,7 +271,7 @@ class Tidy:
             names[:] = [n for n in names if not n.startswith((".", "build", "data", "__"))]
             for name in files:
                 path = os.path.relpath(os.path.join(folder, name), root)
-                if name.endswith(SOURCES) or name in ("meson.build", "dev"):
+                if name.endswith(SOURCES) or name in ("meson.build", "dev", "dev.sh"):
                     with open(os.path.join(root, path), encoding="utf-8") as file:
                         self.files[path] = file.read()
                 elif name.endswith(".md"):

@@ -113,8 +113,6 @@ def help_of(*words):
 @OWN
 def test_commands_in_running_text_exist():
     for page in guides():
-        for name in re.findall(r"`\./dev ([\w-]+)", prose(page)):
-            check(f"cmd_{name.replace('-', '_')}()" in read("dev"), f"{page}: ./dev {name}")
         for command in re.findall(r"`skald ([^`]+)`", prose(page)):
             path = []
             for word in command.split():

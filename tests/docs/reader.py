@@ -29,7 +29,7 @@ REPEATED = re.compile(r"skald ctl (nodes|queues|may-stop|recover|rebalance|sink 
 # Commands that occupy a terminal, and what they print when they serve.
 SERVERS = {"./dev run": "listens on"}
 # With these, ./dev installs and compiles nothing, and psql reaches the test's own server.
-STAND_INS = {"dpkg-query": "echo install ok installed", "ninja": "", "meson": "",
+STAND_INS = {"dpkg-query": "sed -E 's/[^ ]+/<installed &>/g' tools/dev/packages.txt", "ninja": "",
              "sudo": '[ "$1 $2" = "-u postgres" ] && shift 2 && exec "$@"'}
 
 
@@ -44,7 +44,11 @@ def imitate_sources(program, folder):
     for name in ("build", "bin"):
         (folder / name).mkdir()
         (folder / name / "skald").symlink_to(program)
+    (folder / "build/build.ninja").touch()
+    (folder / "build-toolchain/bin").mkdir(parents=True)
+    (folder / "build-toolchain/bin/python3").symlink_to(sys.executable)
     shutil.copy(f"{ROOT}/dev", folder)
+    shutil.copytree(f"{ROOT}/tools/dev", folder / "tools/dev")
     shutil.copytree(f"{ROOT}/tools/deploy/compose", folder / "tools/deploy/compose")
     for name, script in STAND_INS.items():
         (folder / "bin" / name).write_text(f"#!/bin/sh\n{script}\n")

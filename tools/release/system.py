@@ -72,7 +72,7 @@ class System:
         # dpkg knows some files without /usr.
         patterns = ["*" + os.path.realpath(file).rpartition("/usr/")[2] for file in files]
         owners = re.findall(r"(?m)^(\S+): ", self.query("--search", *patterns))
-        listed = re.search(r'run_packages="(.*?)"', output("cat", "dev"), re.DOTALL)[1].split()
+        listed = output("sed", "-n", "s/^run  *//p", "tools/dev/packages.txt").split()
         compiled = self.query("--show", "-f=${binary:Package}\n", *(
             name for name in listed if name.endswith("-dev") or name.startswith("libjs-"))).split()
         return sorted({name for name in owners + compiled
