@@ -21,7 +21,7 @@ inline constexpr const char* kOldLevelAdvice =
     "stop that release in order";
 
 /// Behaviour that must wait for a level, because the nodes of an earlier release lack it. Delete a
-/// feature when kOldestLevel reaches its level. New fields of a format are listed by Fields::since() instead.
+/// feature when kOldestLevel reaches its level. New fields of a format use Fields::since().
 enum class Feature : std::uint8_t {
   bridge_psk,
   file_defaults,    ///< a merge remembers the keys that a file sets to their defaults
