@@ -64,7 +64,7 @@ chaos_cluster() {
 # Nodes of the last release and of this commit in one cluster; each restart changes the program.
 chaos_upgrade() {
   build_base
-  chaos_releases "$1" build-base/build/skald --checker-option=--delays-all-wills
+  chaos_releases "$1" build-base/build/skald
 }
 
 # The same with the other Debian's build of this commit, which has newer or older libraries.
@@ -76,5 +76,5 @@ chaos_debian() {
 
 chaos_releases() {
   cmd_chaos --nodes 3 --workloads W1,W2,W5,P --rate 500 --faults restarts --rounds "$1" \
-    --release "$2" "${@:3}"
+    --release "$2"
 }

@@ -95,8 +95,6 @@ def parser_of(doc):
 def fits(name, args):
     """Whether this broker can be given the fault."""
     needs = faults.FAULTS[name.partition("/")[0]].needs
-    if name == "damages" and args.release:  # an older release does not heal
-        return False
     if needs in ("cluster", "ctl"):
         return args.is_skald and args.nodes > 2
     if needs == "fail points":
