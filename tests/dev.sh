@@ -23,7 +23,7 @@ cmd_asan() {
     "-Dcpp_args=-g1 -fno-sanitize=null,alignment,vptr,object-size,return,unreachable"
   compile_in build-asan
   # Each test gets a whole core: on a third of one, five instrumented nodes cannot form a cluster.
-  # A smaller quarantine than usual, so that bounds of memory mean something here, too.
+  # A smaller quarantine than usual saves memory, because tests run several nodes.
   ASAN_OPTIONS=quarantine_size_mb=64 UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1 \
     TESTS_PER_CORE=1 only_tests build-asan --no-rebuild --timeout-multiplier 10 "$@"
 }

@@ -44,10 +44,10 @@ BENCHMARKS = {
     **{name: Benchmark(name, run_scenes) for name in ("large", "many", "queues", "streams")},
     **{name: Benchmark(name, program="--program") for name in ("ended", "expired", "scale")},
     **{name: Benchmark(name) for name in (
-        "compare", "distance", "fleet", "fleet_returns", "idle", "inboxes", "instructions",
-        "logins", "looking", "noisy", "operations", "peers", "presence", "receipts", "retained",
-        "shapes", "sizes", "sizing", "split", "stalls", "start", "storm", "tls", "users", "weather",
-        "window", "zones")},
+        "bounds", "compare", "distance", "fleet", "fleet_returns", "idle", "inboxes",
+        "instructions", "logins", "looking", "noisy", "operations", "peers", "presence", "receipts",
+        "retained", "shapes", "sizes", "sizing", "split", "stalls", "start", "storm", "tls",
+        "users", "weather", "window", "zones")},
 }
 
 

@@ -3,6 +3,7 @@
 
 #: ./dev bench         measures Skald beside Mosquitto (--quick, --only WORD, --help), or beside an
 #:                     earlier build of itself (--against OLD_BINARY)
+#: ./dev bench bounds [WORD]  the bounds of time, CPU and memory that the tests only note (--help)
 #: ./dev bench tls     the same for TLS: handshakes, idle connections, messages
 #: ./dev bench shapes  what fleets really do: devices on all nodes, at random moments (--against
 #:                     OLD)
@@ -42,6 +43,7 @@ cmd_bench() {
   need @bench
   build_node
   case "${1:-}" in
+    bounds) need @test-all; build_tools all ;;
     shapes) build_tools tests/wire/slow_disk.so tests/bench/allocations.so ;;
     weather) build_tools tests/wire/slow_disk.so ;;
     storm | tls) need haproxy openssl ;;

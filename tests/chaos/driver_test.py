@@ -346,7 +346,7 @@ class VerdictTest(unittest.TestCase):
 
 class LogTest(unittest.TestCase):
     def test_nodes_that_lost_each_other_are_told_to_the_checker(self):
-        at = time.time() - 100
+        began, at = time.monotonic(), time.time() - 100
         day = datetime.datetime.fromtimestamp(at, datetime.timezone.utc)
         with tempfile.TemporaryDirectory() as folder:
             with open(os.path.join(folder, "node1.log"), "w", encoding="ascii") as file:
@@ -357,7 +357,8 @@ class LogTest(unittest.TestCase):
         self.assertEqual(option, "--silence")
         since, until = map(int, interval.split("-"))
         self.assertEqual(until - since, 2_000_000)
-        self.assertAlmostEqual((since + until) / 2e6, time.monotonic() - 100, delta=0.1)
+        self.assertAlmostEqual((since + until) / 2e6, began - 100,
+                               delta=0.01 + time.monotonic() - began)
 
 
 class HistoryTest(unittest.TestCase):

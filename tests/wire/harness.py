@@ -3,8 +3,9 @@ The cases are the functions test_* of the module; WORD picks them by name, and e
 TIMES times. Prints `N passed, N failed, N skipped` last.
 
 A case takes a Node. @brokers says which configurations it runs on, each one a test of its own.
-What the node's memory peaks at during each case is printed, and bounded: see @memory.
-With SKALD_QUICK set, as by `./dev test`, the cases marked @slow are left out.
+What the node's memory peaks at during each case is printed; `./dev bench bounds` judges it by
+@memory. With SKALD_QUICK set, as by `./dev test`, the cases marked @slow are left out. Those marked
+@from_registries run only with SKALD_ALL_CLIENTS set, as by `./dev clients`; then a skip fails.
 """
 import contextlib
 import functools
@@ -20,7 +21,8 @@ import threading
 import time
 import traceback
 
-from tools.testbed import PATIENCE, Client, Node, Skip, WireError, check, fork_server
+from tests.wire import bounds
+from tools.testbed import Client, Node, Skip, WireError, check, fork_server
 from tools.testbed.packets import PINGREQ, PINGRESP, connect, publish
 
 MB = 1 << 20
@@ -29,18 +31,6 @@ MEMORY = 32 * MB  # that the peak of a node's memory may be above what it was be
 
 def sanitized():
     return fork_server.has_symbol(Node.program, b"__asan_init")
-
-
-def slack(bytes_allowed):
-    """What memory may grow by. ASan keeps up to 256 MB of what was freed in its quarantine, puts
-    red zones around blocks, and a byte of shadow beside every 8: there a bound shows only what
-    grows without one. The exact bounds are those of an ordinary build."""
-    return bytes_allowed * 4 + 320 * MB if sanitized() else bytes_allowed
-
-
-def time_factor():
-    """Instructions take several times as long under ASan."""
-    return 5 if sanitized() else 1
 
 
 def brokers(*configurations):
@@ -66,6 +56,18 @@ def slow(case):
     return case
 
 
+def measured(case):
+    """The case notes figures in bounds.py, so `./dev bench bounds` runs it, too."""
+    case.is_measured = True
+    return case
+
+
+def from_registries(case):
+    """The case needs a client that Debian lacks, so only `./dev clients` runs it."""
+    case.is_from_registries = True
+    return case
+
+
 def memory(megabytes):
     """What a node may need for the case more than before it, at its peak."""
     def mark(function):
@@ -82,13 +84,16 @@ class Bystander:
         broker.clients.remove(self.client)
         self.count = 0
 
-    def well(self, what="the bystander", patience=PATIENCE):
+    def well(self, what="the bystander", within_s=None):
+        began = time.monotonic()
         self.count += 1
         payload = str(self.count).encode()
         self.client.send(publish("bystander", payload), PINGREQ)
         wanted = [publish("bystander", payload), PINGRESP]
-        got = [self.client.receive(patience), self.client.receive(patience)]
+        got = [self.client.receive(), self.client.receive()]
         check(sorted(got) == sorted(wanted), f"{what} is disturbed: {got}")
+        if within_s:
+            bounds.seconds(time.monotonic() - began, within_s, f"a round trip: {what}")
 
 
 class Costs:
@@ -136,17 +141,25 @@ class Costs:
 
     @classmethod
     def take(cls, case, name, limit):
-        """Prints the worst of the case's nodes; whether it is within `limit`."""
+        """Prints the worst of the case's nodes, and notes it beside `limit`."""
         notes, cls.notes = cls.notes, []
         # No note: a case whose nodes do not start.
         peak, growth, longest = map(max, zip(*notes or [(0, 0, -1)]))
         if notes:
-            print(f"{name}: peak {peak / MB:.1f} MB, {growth / MB:.1f} more of "
-                  f"{slack(limit) / MB:.0f}")
+            print(f"{name}: peak {peak / MB:.1f} MB, {growth / MB:.1f} more")
+            bounds.memory(growth, limit, "the peak of memory grows by")
         if "SKALD_WIRE_COSTS" in os.environ:
             with open(os.environ["SKALD_WIRE_COSTS"], "a", encoding="ascii") as file:
                 file.write(f"{case} {peak} {growth} {limit} {longest:.1f}\n")
-        return growth <= slack(limit)
+
+
+def keeps_bounds(name):
+    """Prints and judges the figures of a case, but only for the benchmark."""
+    figures = bounds.take()
+    if not bounds.JUDGED or not figures:
+        return True
+    print(f"bounds of {name}", *figures, sep="\n")
+    return all(figure.holds() for figure in figures)
 
 
 class Runner:
@@ -178,10 +191,12 @@ class Runner:
                 broker.costs.note()
                 broker.forget_clients()
                 self.bystanders[loops].well()
+            check(bool(bounds.noted) == hasattr(function, "is_measured"),
+                  "a case is marked @measured if it notes a bound, and only then")
             outcome = "passed"
         except Skip as why:
             print(f"skipped {name}: {why}")
-            outcome = "skipped"
+            outcome = "failed" if os.environ.get("SKALD_ALL_CLIENTS") else "skipped"
         except Exception:  # noqa: BLE001: a case may fail in any way
             print(f"failed {name}")
             traceback.print_exc(limit=-6, file=sys.stdout)
@@ -202,8 +217,9 @@ class Runner:
             outcome = "failed"
         file = os.path.basename(sys.argv[0]).removesuffix("_test.py")
         limit = getattr(function, "memory", MEMORY)
-        if not Costs.take(f"wire {file}: {name.split(' ')[0]}", name, limit):
-            print(f"failed {name}: too much memory")
+        Costs.take(f"wire {file}: {name.split(' ')[0]}", name, limit)
+        if not keeps_bounds(name):
+            print(f"failed {name}: it misses a bound")
             outcome = "failed"
         print(f"case took {time.monotonic() - started:.1f} s, "
               f"CPU {self.cpu_seconds() - cpu:.1f} s: {name}")
@@ -225,6 +241,13 @@ def split_help(text):
     return own, "".join(below)
 
 
+def is_left_out(case):
+    """Whether another command than the present one runs the case."""
+    return (hasattr(case, "is_slow") and os.environ.get("SKALD_QUICK")
+            or hasattr(case, "is_from_registries") and not os.environ.get("SKALD_ALL_CLIENTS")
+            or bounds.JUDGED == "measured" and not hasattr(case, "is_measured"))
+
+
 def main(cases):
     Node.program, Node.measure = os.path.abspath(sys.argv[1]), Costs
     word = sys.argv[2] if len(sys.argv) > 2 else ""
@@ -233,9 +256,7 @@ def main(cases):
     resource.setrlimit(resource.RLIMIT_NOFILE, (hard, hard))
     runner = Runner()
     for name, function in list(cases.items()):
-        if not name.startswith("test_") or word not in name:
-            continue
-        if hasattr(function, "is_slow") and os.environ.get("SKALD_QUICK"):
+        if not name.startswith("test_") or word not in name or is_left_out(function):
             continue
         if hasattr(function, "node_counts"):
             for count in function.node_counts * times:

@@ -2,7 +2,7 @@
 https_test.py has the same over TLS."""
 from tests.wire.admin.hostile_peers import REQUESTS, besiege
 from tests.wire.admin.served import Served, Stream, operations, parameters_of, referred, send
-from tests.wire.harness import MB, OWN, Bystander, main, memory, slow
+from tests.wire.harness import MB, OWN, Bystander, main, measured, memory, slow
 from tools.testbed import check, equal, until
 from tools.testbed.packets import puback, publish
 
@@ -151,6 +151,7 @@ def test_requests_that_are_none():
 @slow
 @OWN
 @memory(64)
+@measured
 def test_a_flood_of_strangers_keeps_no_operator_out():
     with Served() as broker:
         besiege(broker, REQUESTS)

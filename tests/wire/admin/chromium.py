@@ -31,6 +31,7 @@ class Chromium:
         self.process = subprocess.Popen(  # pylint: disable=consider-using-with
             [have("chromium"), "--headless=new", "--no-sandbox", "--disable-gpu", "--no-first-run",
              "--disable-dev-shm-usage", "--disable-extensions", "--disable-background-networking",
+             "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.*, EXCLUDE localhost",
              "--remote-debugging-pipe", f"--user-data-dir={self.home.name}", "about:blank"],
             stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, close_fds=False,
             preexec_fn=take_pipes, env={**os.environ, "HOME": self.home.name})

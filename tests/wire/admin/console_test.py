@@ -9,9 +9,9 @@ import stat
 import subprocess
 import sys
 
-from tests.wire import harness
+from tests.wire import bounds, harness
 from tests.wire.admin.hostile_peers import careless, unfinished_handshakes
-from tests.wire.harness import OWN, Bystander, folder, main, slow
+from tests.wire.harness import OWN, Bystander, folder, main, measured, slow
 from tests.wire.nodes import node
 from tools.testbed import PATIENCE, Node, ask, check, equal, run, until
 
@@ -115,6 +115,7 @@ def test_a_node_ends_although_a_console_stands_still():
 
 @slow
 @OWN
+@measured
 def test_strangers_on_the_port():
     with node() as (broker, data):
         bystander = Bystander(broker)
@@ -132,7 +133,7 @@ def test_strangers_on_the_port():
                 bystander.well()
                 session.ask("nodes")
         until(lambda: broker.sockets() <= sockets + 20, "few connections are kept")
-        check(broker.memory() < used + harness.slack(16 * harness.MB), "memory")
+        bounds.memory(broker.memory() - used, 16 * harness.MB)
         # Without the certificate nobody gets further than its request.
         def is_refused(words):
             try:
@@ -144,7 +145,7 @@ def test_strangers_on_the_port():
                 return True
         for words in (b"CAF", b"x" * 100 * harness.MB):
             check(is_refused(words), "a client without a certificate")
-        check(broker.memory() < used + harness.slack(16 * harness.MB), "memory")
+        bounds.memory(broker.memory() - used, 16 * harness.MB)
         for one in held:
             one.close()
         session.ask("status")

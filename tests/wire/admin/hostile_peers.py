@@ -8,7 +8,8 @@ import ssl
 import threading
 import time
 
-from tests.wire.harness import Bystander, slack
+from tests.wire import bounds
+from tests.wire.harness import Bystander
 from tools.testbed import PATIENCE, check, equal
 
 ANSWERS = 10
@@ -91,5 +92,5 @@ def besiege(broker, shapes, tls=()):
             bystander.well("a client beside a flood")
     print(f"{served} answers for the operator, the slowest after {longest:.2f} s")
     check(served >= ANSWERS, f"answers for the operator: {served}")
-    check(broker.memory() < before + slack(48 << 20), "memory")
+    bounds.memory(broker.memory() - before, 48 << 20)
     equal(broker.ask("status")["waits"], [], "the node serves")

@@ -5,10 +5,11 @@ import socket
 from tests.wire.admin.chromium import Chromium
 from tests.wire.admin.hostile_peers import REQUESTS, besiege, unfinished_handshakes
 from tests.wire.admin.page_steps import log_in, stays_at_home
-from tests.wire.admin.served import Secure, Served, Stream, far_address, operations
+from tests.wire.admin.served import Secure, Served, Stream, operations
 from tests.wire.certificates import Authority
-from tests.wire.harness import OWN, Bystander, Skip, folder, main, memory, slow
+from tests.wire.harness import OWN, Bystander, folder, main, measured, memory, slow
 from tools.testbed import WireError, check, elapse, equal, until, write_file
+from tools.testbed.network import Network
 from tools.testbed.packets import publish
 
 
@@ -60,19 +61,19 @@ def test_a_response_ends_with_a_goodbye():
 @slow
 @OWN
 def test_plain_http_is_for_this_machine():
-    far = far_address()
-    if not far:
-        raise Skip("this machine has no address but loopback")
-    with Secure(bind="0.0.0.0") as broker:
-        equal(broker.plain(), (200, "ok\n"), "Prometheus on the same machine")
-        status, text = broker.plain(far)
-        equal((status, "https://" in text), (400, True), f"plain HTTP from elsewhere: {text}")
-        link = broker.link(far)
-        link.request("GET", "/livez")
-        equal(link.getresponse().status, 200, "HTTPS from elsewhere")
-        link.close()
-    with Served(admin='bind = "0.0.0.0"\n') as broker:
-        broker.wait_for_log("speaks plain HTTP: whoever can read the network")
+    """In a namespace of its own, whose address looks like that of a client from elsewhere."""
+    with Network(1) as network, network.hosts[0].entered():
+        far = network.hosts[0].address
+        with Secure(bind="0.0.0.0") as broker:
+            equal(broker.plain(), (200, "ok\n"), "Prometheus on the same machine")
+            status, text = broker.plain(far)
+            equal((status, "https://" in text), (400, True), f"plain HTTP from afar: {text}")
+            link = broker.link(far)
+            link.request("GET", "/livez")
+            equal(link.getresponse().status, 200, "HTTPS from elsewhere")
+            link.close()
+        with Served(admin='bind = "0.0.0.0"\n') as broker:
+            broker.wait_for_log("speaks plain HTTP: whoever can read the network")
 
 
 @OWN
@@ -143,6 +144,7 @@ def test_handshakes_that_stop():
 @slow
 @OWN
 @memory(64)
+@measured
 def test_a_flood_of_strangers_keeps_no_operator_out():
     with Secure() as broker:
         besiege(broker, (*REQUESTS, *unfinished_handshakes()), REQUESTS)

@@ -7,9 +7,10 @@ import socket
 import sys
 import time
 
+from tests.wire import bounds
 from tests.wire.admin.monitored import TENANTS, Seen, hashed, of, two_tenants, user, values_of
 from tests.wire.certificates import Authority
-from tests.wire.harness import OWN, Bystander, folder, main, memory, slow
+from tests.wire.harness import OWN, Bystander, folder, main, measured, memory, slow
 from tests.wire.messages import publish_batches
 from tools.testbed import (ROOT, Node, ask, check, elapse, equal, free_ports, read_file, until,
                            write_file)
@@ -126,6 +127,7 @@ def test_http_health_and_what_it_refuses():
 
 @slow
 @OWN
+@measured
 def test_http_clients_that_are_slow_or_many():
     """They are closed after 10 s however they trickle, and never keep out who asks at once; clients
     of the broker notice nothing."""
@@ -140,7 +142,7 @@ def test_http_clients_that_are_slow_or_many():
             crowd[-1].sendall(b"GET /metrics HTTP/1.1\r\n" + end)
         begun = time.monotonic()
         equal(broker.http("/livez"), (200, "ok\n"))
-        check(time.monotonic() < begun + 5, "one who asks at once waits for a crowd")
+        bounds.seconds(time.monotonic() - begun, 5, "an answer beside the crowd")
         check(broker.sockets() <= before + 33, "connections to the endpoint")
         bystander.well("a client beside 500 connections to the endpoint")
         while time.monotonic() < begun + 9:

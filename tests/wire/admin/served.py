@@ -11,6 +11,7 @@ from tests.wire.certificates import Authority
 from tests.wire.harness import folder
 from tools.testbed import Configured, check, equal, free_ports, skald, until
 from tools.testbed.client import Client
+from tools.testbed.network import address_of
 from tools.testbed.packets import connect
 
 SAMPLES = {"id": "nobody", "topic": "a/b", "filter": "a/#", "level": "info", "balancer": "x",
@@ -133,17 +134,6 @@ def send(port, data):
         return got
 
 
-def far_address():
-    """One of this machine that is not loopback, so that a connection to it looks like one from
-    elsewhere."""
-    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as probe:
-        try:
-            probe.connect(("192.0.2.1", 9))  # sends nothing
-        except OSError:
-            return None
-        return probe.getsockname()[0]
-
-
 class Secure(Served):
     """A node whose admin port speaks HTTPS."""
 
@@ -157,7 +147,7 @@ class Secure(Served):
                          trust=ssl.create_default_context(cafile=self.authority.file))
 
     def sign(self, **options):
-        alternative = f"DNS:localhost,IP:127.0.0.1,IP:{far_address() or '127.0.0.1'}"
+        alternative = f"DNS:localhost,IP:127.0.0.1,IP:{address_of(0)}"
         self.authority.sign("admin", alternative, file="served", **options)
 
     def plain(self, host="127.0.0.1", path="/livez"):

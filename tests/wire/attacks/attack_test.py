@@ -8,8 +8,8 @@ import sys
 import threading
 import time
 
-from tests.wire.harness import (MB, OWN, Bystander, brokers, main, memory, sanitized, slack, slow,
-                                time_factor)
+from tests.wire import bounds
+from tests.wire.harness import MB, OWN, Bystander, brokers, main, measured, memory, slow
 from tools.testbed import Node, WireError, check, equal, until
 from tools.testbed.packets import (KINDS, PINGREQ, PINGRESP, block, connect, disconnect, frame,
                                    prop, puback, pubcomp, publish, pubrec, pubrel, string, suback,
@@ -56,6 +56,7 @@ def test_01_remaining_length(broker):
 
 
 @OWN
+@measured
 def test_02_huge_length_before_authentication():
     """1000 sockets announce 256 MB: each is closed at once, and costs nothing."""
     with Node(2) as broker:
@@ -65,11 +66,12 @@ def test_02_huge_length_before_authentication():
             client.send(unhex("10ffffff7f") + b"\0" * 100)
         for client in clients:
             client.expect_end()
-        check(broker.memory() - before < slack(3 * MB), "memory for what was announced")
+        bounds.memory(broker.memory() - before, 3 * MB, "memory for what was announced")
         Bystander(broker).well()
 
 
 @OWN
+@measured
 def test_02_large_connects_that_never_end():
     """What may be sent before authentication is bounded a connection."""
     with Node(2) as broker:
@@ -78,7 +80,7 @@ def test_02_large_connects_that_never_end():
         head = unhex("10") + varint(250_000) + connect("x")[2:]
         for client in clients:
             client.send(head)
-        check(broker.memory() - before < slack(8 * MB), "memory for what was announced")
+        bounds.memory(broker.memory() - before, 8 * MB, "memory for what was announced")
         Bystander(broker).well()
 
 
@@ -214,6 +216,7 @@ def test_08_values_of_properties(broker):
         refused_unconnected(broker, connect("bad", 5, properties=bad))
 
 
+@measured
 def test_09_thousands_of_user_properties(broker):
     """1024 of them pass; more are refused with 0x97, in any packet, at no cost."""
     receiver = broker.subscriber("storm")
@@ -232,10 +235,9 @@ def test_09_thousands_of_user_properties(broker):
             client = broker.socket()
             client.send(connect("storm", 5, properties=many))
             client.expect_end(0x97 if count == 1025 else 0x95)  # the latter has 300 KB
-    took = time.monotonic() - started
-    check(took < (10 if sanitized() else 2), f"{took:.2f} s")
+    bounds.seconds(time.monotonic() - started, 2, "the refusals")
     equal(broker.client("storm", 5, properties=user("a", "b") * 1024).connack.reason, 0)
-    check(broker.memory() - before < slack(4 * MB), "memory")
+    bounds.memory(broker.memory() - before, 4 * MB)
 
 
 ILL_FORMED = ["c0af", "e08080", "f0808080", "c1bf", "eda080", "edbfbf", "eda080edb080", "80", "bf",
@@ -354,13 +356,14 @@ def test_15_subscribe_that_is_no_subscribe(broker):
 
 
 @BOTH
+@measured
 def test_15_twenty_thousand_filters(broker):
     """More than the limit of one SUBSCRIBE: the first are served, the rest are refused."""
     client = broker.client()
     started = time.monotonic()
     client.send(subscribe(1, *(f"many/{i}" for i in range(20_000))))
     equal(client.next().codes, [0] * 10_000 + [0x97] * 10_000)
-    check(time.monotonic() - started < 5 * time_factor(), "time")
+    bounds.seconds(time.monotonic() - started, 5, "the SUBACK")
     client.exchange(publish("many/10000", "", 1, 1), puback(1, 0x10))
     client.exchange(subscribe(1, "many/10000"), suback(1, 0x97))  # a session has a limit, too
 
@@ -368,6 +371,7 @@ def test_15_twenty_thousand_filters(broker):
 # -- packet identifiers and flow control
 
 @BOTH
+@measured
 def test_16_packet_ids(broker):
     for version in VERSIONS:
         for qos in (1, 2):
@@ -382,7 +386,7 @@ def test_16_packet_ids(broker):
         client.exchange(pubrec(packet_id), pubrel(packet_id, 0x92))
         client.send(pubrec(packet_id, 0x80))
     client.exchange(PINGREQ, PINGRESP)
-    check(broker.memory() - before < slack(2 * MB), "memory")
+    bounds.memory(broker.memory() - before, 2 * MB)
     old = broker.client("", 4)
     old.exchange(pubrel(77), pubcomp(77))
 
@@ -398,6 +402,7 @@ def test_17_one_id_published_for_ever_without_release(broker):
 
 @slow
 @OWN
+@measured
 def test_17_65535_open_flows():
     """3.x has no Receive Maximum: all ids may be open, at a bounded cost. v5: closed at the first
     over the maximum."""
@@ -410,7 +415,7 @@ def test_17_65535_open_flows():
                 client.send(*(publish("open", "", 2, i, 4) for i in ids))
                 client.expect(*(pubrec(i) for i in ids))
             client.exchange(publish("open", "", 2, 9, 4), pubrec(9))
-        check(broker.memory() - before < slack(4 * MB), "memory")
+        bounds.memory(broker.memory() - before, 4 * MB)
         five = broker.client("", 5)
         ids = range(1, 10_001)
         five.send(*(publish("open", "", 2, i) for i in ids))
@@ -503,6 +508,7 @@ def test_21_names_that_mean_something_elsewhere(broker):
 
 @slow
 @OWN
+@measured
 def test_29_slow_connects():
     """Thousands of half-open connections do not keep others out, and end by themselves."""
     with Node(2, {"mqtt.connect_timeout_ms": 1500}) as broker:
@@ -511,8 +517,8 @@ def test_29_slow_connects():
         for client in half_open[::2]:
             client.send(connect("half", 5)[:7])
         bystander = Bystander(broker)
-        bystander.well("a client that came after 2000 half-open ones", 5)
-        check(broker.memory() - before < slack(16 * MB), "memory")
+        bystander.well("a client that came after 2000 half-open ones", within_s=5)
+        bounds.memory(broker.memory() - before, 16 * MB)
         for client in half_open:
             client.expect_end()
         bystander.well()
@@ -520,6 +526,7 @@ def test_29_slow_connects():
 
 
 @OWN
+@measured
 def test_30_slow_reader_with_a_closed_window():
     """QoS 1 without reading: the queue's limit holds, the publisher goes on, memory is bounded."""
     settings = {"mqtt.max_queued_bytes": 4 * MB, "mqtt.max_queued_messages": 100_000,
@@ -536,12 +543,12 @@ def test_30_slow_reader_with_a_closed_window():
                                puback(i % 65535 + 1))
             if i % 1000 == 0:
                 bystander.well()
-        check(broker.memory() - before < slack(24 * MB),
-              f"{(broker.memory() - before) // MB} MB more")
+        bounds.memory(broker.memory() - before, 24 * MB)
 
 
 @slow
 @OWN
+@measured
 def test_31_connection_and_takeover_flood():
     """Two thousand connects of one id and of many: the others are served meanwhile."""
     with Node(2, {"log.level": "notice"}) as broker:
@@ -560,13 +567,14 @@ def test_31_connection_and_takeover_flood():
         for thread in threads:
             thread.start()
         while any(thread.is_alive() for thread in threads):
-            bystander.well("during the flood", 5)
+            bystander.well("during the flood", within_s=5)
         bystander.well()
-        check(broker.memory() - before < slack(24 * MB), "memory")
+        bounds.memory(broker.memory() - before, 24 * MB)
         until(lambda: broker.descriptors() < 100, "the sockets are closed")
 
 
 @OWN
+@measured
 def test_31_publish_and_subscribe_flood():
     with Node(2, {"log.level": "notice"}) as broker:
         bystander = Bystander(broker)
@@ -577,15 +585,16 @@ def test_31_publish_and_subscribe_flood():
             publisher.send(burst)
             subscriber.send(*(subscribe(1, f"s/{i}/{k}", version=4) +
                               unsubscribe(2, f"s/{i}/{k}", version=4) for k in range(100)))
-            bystander.well("during the flood", 5)
+            bystander.well("during the flood", within_s=5)
             for _ in range(200):
                 subscriber.receive()
         publisher.exchange(PINGREQ, PINGRESP)
-        check(broker.memory() - before < slack(16 * MB), "memory")
+        bounds.memory(broker.memory() - before, 16 * MB)
 
 
 @OWN
 @memory(64)
+@measured
 def test_32_subscription_bomb():
     """The limit of a session holds, what it took is given back, and matching stays quick."""
     with Node(2, {"mqtt.max_subscriptions": 20_000}) as broker:
@@ -598,13 +607,14 @@ def test_32_subscription_bomb():
                 client.send(subscribe(1, *(f"+/{i}/#" for i in range(start, start + 500))))
                 codes += client.next().codes
             equal((codes.count(0), codes.count(0x97)), (20_000, 2000))
-            bystander.well("while 20,000 filters are held", 5)
+            bystander.well("while 20,000 filters are held", within_s=5)
             client.close()
-        check(broker.memory() - before < slack(48 * MB), f"{broker.memory() - before} bytes more")
+        bounds.memory(broker.memory() - before, 48 * MB)
 
 
 @slow
 @OWN
+@measured
 def test_32_fan_out_of_a_large_payload():
     """One publish of 1 MB to 200 subscribers that do not read shares its payload."""
     with Node(2, {"mqtt.slow_receiver_timeout_ms": 300}) as broker:
@@ -620,7 +630,7 @@ def test_32_fan_out_of_a_large_payload():
         publisher.send(publish("fan", b"x" * 1_000_000, version=4))
         publisher.exchange(PINGREQ, PINGRESP)
         bystander.well()
-        check(broker.memory() - before < slack(16 * MB), f"{broker.memory() - before} bytes more")
+        bounds.memory(broker.memory() - before, 16 * MB)
         for client in receivers:
             equal(len(client.next().payload), 1_000_000)
 

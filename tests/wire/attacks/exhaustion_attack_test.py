@@ -6,7 +6,8 @@ import sys
 import threading
 import time
 
-from tests.wire.harness import MB, OWN, Bystander, brokers, main, memory, slack, slow, time_factor
+from tests.wire import bounds
+from tests.wire.harness import MB, OWN, Bystander, brokers, main, measured, memory, slow
 from tests.wire.messages import leave
 from tools.testbed import Node, check, elapse, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, block, connect, frame, prop, puback, publish,
@@ -18,6 +19,7 @@ BOTH = brokers(1, 4)
 # -- before authentication
 
 @OWN
+@measured
 def test_02_connects_with_all_that_fits():
     """A CONNECT of nearly 256 KB with the longest of everything is served or refused, gives back
     what it took, and one byte more than is allowed ends the connection at its length."""
@@ -31,13 +33,14 @@ def test_02_connects_with_all_that_fits():
                                          b""))
             leave(client)
         bystander.well()
-        until(lambda: broker.memory() - before < slack(16 * MB), "memory is given back")
+        bounds.memory_returns(lambda: broker.memory() - before, 16 * MB, "memory that stays")
         client = broker.socket()
         client.send(unhex("10 81 80 10") + connect("x")[2:])  # 256 KB and a byte
         client.expect_end(0x95)
 
 
 @OWN
+@measured
 def test_03_bytes_before_connect_at_leisure():
     """Thousands of connections that send one byte of anything but CONNECT are closed by it."""
     with Node(2) as broker:
@@ -49,7 +52,7 @@ def test_03_bytes_before_connect_at_leisure():
             for client in clients:
                 client.expect_end()
                 client.close()
-            bystander.well(f"after bytes {first:02x}", 5)
+            bystander.well(f"after bytes {first:02x}", within_s=5)
         until(lambda: broker.descriptors() < 60, "the sockets are closed")
 
 
@@ -77,6 +80,7 @@ def test_27_authentication_abuse(broker):
 
 @slow
 @OWN
+@measured
 def test_30_answers_that_are_not_read():
     """A client that asks and does not read: pings, subscriptions, unknown acks, QoS 2 repeated.
     What waits for it is bounded, then it is put out."""
@@ -93,21 +97,21 @@ def test_30_answers_that_are_not_read():
             client.exchange(connect("stalled", 4), "20020000")
             client.socket.setblocking(False)
             started, sent = time.monotonic(), 0
-            while time.monotonic() - started < 2 * time_factor():
+            while time.monotonic() - started < 2:
                 try:
                     sent += client.socket.send(packets[sent % len(packets):])
                 except BlockingIOError:
                     select.select([], [client.socket], [], 0.1)
                 except ConnectionError:
                     break
-            bystander.well(f"beside a client that reads no answers to {what}", 5)
-            grown = broker.memory() - before
-            check(grown < slack(32 * MB), f"{grown} bytes for answers to {what}")
+            bystander.well(f"beside a client that reads no answers to {what}", within_s=5)
+            bounds.memory(broker.memory() - before, 32 * MB, f"memory for answers to {what}")
             client.reset()
 
 
 @slow
 @OWN
+@measured
 def test_31_flapping_clients():
     """Clients that connect, subscribe with a will and die, all the time: nothing stays."""
     with Node(4, {"log.level": "notice"}) as broker:
@@ -128,13 +132,14 @@ def test_31_flapping_clients():
         for thread in threads:
             thread.start()
         while any(thread.is_alive() for thread in threads):
-            bystander.well("beside flapping clients", 5)
+            bystander.well("beside flapping clients", within_s=5)
         broker.forget_clients()
         until(lambda: broker.sockets() <= at_rest + 2, "all sockets are closed")
-        check(broker.memory() - before < slack(8 * MB), f"{broker.memory() - before} bytes more")
+        bounds.memory(broker.memory() - before, 8 * MB)
 
 
 @OWN
+@measured
 def test_32_wildcards_that_multiply():
     """Filters of ten levels, each a name or `+` in every combination: one copy, in no time."""
     with Node(2) as broker:
@@ -150,14 +155,14 @@ def test_32_wildcards_that_multiply():
             # Distinct topics defeat the cache of matches.
             publisher.send(publish(topic, str(i)), publish(topic[:-1] + str(i), str(i)))
             client.expect(publish(topic, str(i)), publish(topic[:-1] + str(i), str(i)))
-        took = time.monotonic() - started
-        check(took < 4 * time_factor(), f"{took:.2f} s for 200 publishes")
+        bounds.seconds(time.monotonic() - started, 4, "200 publishes")
         deep = "/".join("b" * 128)
         publisher.exchange(publish(deep, "", 1, 1), puback(1, 0x10))
-        bystander.well("beside a thousand wildcards", 5)
+        bystander.well("beside a thousand wildcards", within_s=5)
 
 
 @OWN
+@measured
 def test_32_deep_wildcards():
     """Filters as deep as allowed, of wildcards only, under topics as deep."""
     with Node(1) as broker:
@@ -170,12 +175,12 @@ def test_32_deep_wildcards():
             topic = "/".join([str(i)] * 128)
             publisher.send(publish(topic, "x"))
             client.expect(publish(topic, "x"))
-        took = time.monotonic() - started
-        check(took < 3 * time_factor(), f"{took:.2f} s")
+        bounds.seconds(time.monotonic() - started, 3, "50 publishes")
 
 
 @OWN
 @memory(48)
+@measured
 def test_33_retained_under_one_wildcard():
     """20,000 retained messages asked for again and again by one client, which reads nothing: the
     node's memory and the others do not suffer."""
@@ -193,15 +198,15 @@ def test_33_retained_under_one_wildcard():
             client.exchange(connect("", 4), "20020000")
             client.send(*(subscribe(1, "r/#", version=4) for _ in range(50)))
         for _ in range(20):
-            bystander.well("beside greedy subscribers", 5)
-        grown = broker.memory() - before
-        check(grown < slack(24 * MB), f"{grown} bytes more")
+            bystander.well("beside greedy subscribers", within_s=5)
+        bounds.memory(broker.memory() - before, 24 * MB)
 
 
 # -- resources of the process
 
 @slow
 @OWN
+@measured
 def test_28_sighup_without_descriptors():
     """SIGHUP while no file can be opened: what was in force stays, who is in is served."""
     with Node(2, descriptors=64) as broker:
@@ -211,7 +216,7 @@ def test_28_sighup_without_descriptors():
             client.send(connect("", 4))
         for _ in range(5):
             broker.process.send_signal(signal.SIGHUP)
-            bystander.well("at SIGHUP without descriptors", 5)
+            bystander.well("at SIGHUP without descriptors", within_s=5)
         check(broker.alive(), "the node lives")
         for client in crowd:
             client.close()
@@ -272,6 +277,7 @@ def test_a_storm_leaves_unread_only_clients_that_hung_up_after_a_lone_connect():
 
 @slow
 @OWN
+@measured
 def test_43_everything_with_one_client_id():
     """Takeover, subscribe, unsubscribe, publish and shared groups on a few ids from many threads at
     once, for seconds; under ASan too."""
@@ -316,7 +322,7 @@ def test_43_everything_with_one_client_id():
         for thread in threads:
             thread.start()
         while any(thread.is_alive() for thread in threads):
-            bystander.well("beside the churn", 10)
+            bystander.well("beside the churn", within_s=10)
         equal(errors, [], "the test itself")
         broker.forget_clients()
         until(lambda: broker.descriptors() < 60, "the sockets are closed")

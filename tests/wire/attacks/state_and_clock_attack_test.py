@@ -5,11 +5,11 @@ import sys
 import threading
 import time
 
+from tests.wire import bounds
 from tests.wire.admin.monitored import Seen
 from tests.wire.auth.guarded import Guarded
 from tests.wire.clocks import DAY, WallClock
-from tests.wire.harness import (OWN, Bystander, folder, main, memory, sanitized, slack, slow,
-                                time_factor)
+from tests.wire.harness import OWN, Bystander, folder, main, measured, memory, sanitized, slow
 from tests.wire.messages import leave
 from tests.wire.retained.helpers import retain
 from tools.testbed import Node, check, equal, until
@@ -44,6 +44,7 @@ def leave_sessions(broker, names, expiry):
 @slow
 @OWN
 @memory(48)
+@measured
 def test_34_masses_of_sessions_that_stay():
     """Thousands of sessions for ever, each costs little, others do not notice, and all are gone
     once their ids have come for the last time."""
@@ -63,12 +64,11 @@ def test_34_masses_of_sessions_that_stay():
             for thread in running:
                 thread.start()
             while any(thread.is_alive() for thread in running):
-                bystander.well("beside a flood of sessions", 5 * time_factor())
+                bystander.well("beside a flood of sessions", within_s=5)
             equal(sorted(done), list(range(threads)), "the test itself")
             done.clear()
         all_threads(NEVER)
-        grown = broker.memory() - before
-        check(grown < slack(count * 5000), f"{grown // count} bytes a session")
+        bounds.memory(broker.memory() - before, count * 5000, "memory for the sessions")
         until(lambda: broker.descriptors() < 60, "the sockets are closed")
         publisher = broker.client()
         publisher.exchange(publish("mine/mass77", "waits", 1, 1), puback(1))
@@ -79,7 +79,7 @@ def test_34_masses_of_sessions_that_stay():
         until(lambda: publisher.ask(publish(f"mine/{names[-1]}", "", 1, 1)).reason == 0x10,
               "the sessions have expired")
         all_threads(1)
-        check(broker.memory() - before < slack(count * 5000), "what has expired is given back")
+        bounds.memory(broker.memory() - before, count * 5000, "memory after their expiry")
         bystander.well()
 
 
@@ -149,6 +149,7 @@ WITH_BODY = b"GET /livez HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\nfffffffff
 
 @slow
 @OWN
+@measured
 def test_38_requests_to_the_endpoint_of_the_operator():
     """Cut, endless, huge and false ones from hundreds of connections: memory is bounded, all are
     closed in time, and clients of MQTT and of the endpoint are served meanwhile."""
@@ -164,7 +165,7 @@ def test_38_requests_to_the_endpoint_of_the_operator():
                 link.send(data)
             except (BlockingIOError, ConnectionError):
                 pass
-        bystander.well("beside a flood of requests", 5)
+        bystander.well("beside a flood of requests", within_s=5)
         equal(broker.http("/livez"), (200, "ok\n"))
         until(lambda: broker.sockets() <= at_rest, "what is idle is closed", 30)
         for link, data in links:
@@ -182,6 +183,7 @@ def test_38_requests_to_the_endpoint_of_the_operator():
 
 
 @OWN
+@measured
 def test_41_the_wall_clock_steps():
     """A day ahead, and a day back: nothing expires early, nothing late, nobody is put out."""
     with folder() as place:
@@ -197,20 +199,25 @@ def test_41_the_wall_clock_steps():
                               will=("will/dying", "x", 0, False, prop(0x18, 1)))
                 publisher.exchange(publish("mine/long", "x", 1, 1, properties=prop(0x02, 3600)),
                                    puback(1))
+                retained_at = time.monotonic()
                 retain(publisher, "kept", str(step), properties=prop(0x02, 3600))
                 started = time.monotonic()
                 dying.reset()
                 clock.step(step)
                 watcher.expect(publish("will/dying", "x"))
-                check(0.8 < time.monotonic() - started < 5, "the will's delay")
+                took = time.monotonic() - started
+                check(took > 0.8, "the will's delay")
+                bounds.seconds(took, 5, "a will with a delay of 1 s")
                 busy.exchange(PINGREQ, PINGRESP)
-                until(lambda: publisher.ask(publish("mine/short", "", 1, 1)).reason == 0x10,
-                      "a session of 1 s has expired", 5)
+                with bounds.within(5, "a session of 1 s expires"):
+                    until(lambda: publisher.ask(publish("mine/short", "", 1, 1)).reason == 0x10,
+                          "a session of 1 s has expired")
                 busy.exchange(PINGREQ, PINGRESP)
                 back = stays(broker, "long")
                 equal((back.connack.present, back.next().payload), (1, b"x"))
                 left = back_to(broker, "kept").properties[0x02]
-                check(3590 <= left <= 3600, f"{left} s left of 3600")
+                age = time.monotonic() - retained_at
+                check(3598 - age <= left <= 3600, f"{left} s left of 3600 after {age:.1f} s")
                 back.close()
 
 
@@ -220,6 +227,7 @@ def back_to(broker, topic):
 
 
 @OWN
+@measured
 def test_41_the_wall_clock_is_back_at_the_next_start():
     """A node that starts with a clock a day behind has all it had, and goes on counting."""
     with folder() as place:
@@ -235,8 +243,9 @@ def test_41_the_wall_clock_is_back_at_the_next_start():
             equal((back.connack.present, back.next().payload), (1, b"x"))
             leave(back)
             publisher = broker.client()
-            until(lambda: publisher.ask(publish("mine/long", "", 1, 1)).reason == 0x10,
-                  "a session of 2 s has expired", 8)
+            with bounds.within(8, "a session of 2 s expires"):
+                until(lambda: publisher.ask(publish("mine/long", "", 1, 1)).reason == 0x10,
+                      "a session of 2 s has expired")
 
 
 if __name__ == "__main__":

@@ -3,10 +3,10 @@ import socket
 import struct
 import subprocess
 import sys
-import time
 
+from tests.wire import bounds
 from tests.wire.certificates import Authority
-from tests.wire.harness import OWN, folder, have, main, memory, slow
+from tests.wire.harness import OWN, folder, have, main, measured, memory, slow
 from tests.wire.listeners.transports import (TLS, WS, Listening, TlsClient, WebClient, frame,
                                              serves, tls_listener)
 from tools.testbed import WireError, check, equal, until
@@ -22,9 +22,8 @@ def crowd_is_sent_away(broker, port, start, new_client):
     crowd = [socket.create_connection(("127.0.0.1", port)) for _ in range(CROWD)]
     for link in crowd:
         link.sendall(start)
-    begun = time.monotonic()
-    serves(new_client())
-    check(time.monotonic() < begun + 1.5, "a client waits for a crowd")
+    with bounds.within(1.5, "a client gets in beside the crowd"):
+        serves(new_client())
     until(lambda: broker.sockets() <= before + 2, "the crowd is sent away")
     for link in crowd:
         link.close()
@@ -33,6 +32,7 @@ def crowd_is_sent_away(broker, port, start, new_client):
 @slow
 @OWN
 @memory(48)
+@measured
 def test_35_handshakes_that_stop():
     with folder() as place:
         authority = Authority(place)
@@ -89,6 +89,7 @@ def test_35_client_certificate_that_has_expired():
 @slow
 @OWN
 @memory(48)
+@measured
 def test_36_requests_that_stop():
     with Listening('protocol = "ws"\n', rest=IMPATIENT) as broker:
         def client():
@@ -124,6 +125,7 @@ def test_36_frames_that_promise_much_and_pings():
 @slow
 @OWN
 @memory(48)
+@measured
 def test_37_proxy_headers_that_stop():
     with Listening("proxy = true\n", "", rest=IMPATIENT) as broker:
         first, second = (int(line.split(" for ")[0].rsplit(":", 1)[1])

@@ -1,9 +1,10 @@
 """Logins and permissions that an HTTP service decides, in the format of EMQX 5."""
 import time
 
+from tests.wire import bounds
 from tests.wire.auth.guarded import Guarded, gets, sends, subscribes, user
 from tests.wire.auth.service import Service
-from tests.wire.harness import OWN, main, slow
+from tests.wire.harness import OWN, main, measured, slow
 from tests.wire.messages import quiet
 from tools.testbed import check, elapse, equal, until
 from tools.testbed.packets import (BAD_PASSWORD, NOT_AUTHORIZED, PINGREQ, PINGRESP, connect, prop,
@@ -63,6 +64,7 @@ def test_answers_are_remembered():
 
 @slow
 @OWN
+@measured
 def test_a_service_that_hangs_lets_nobody_in_and_disturbs_nobody():
     limits = "http_timeout_ms = 500\nhttp_requests = 4\n"
     with Service(lambda question: {"result": "allow"} if question["clientid"] == "in" else None) \
@@ -76,7 +78,7 @@ def test_a_service_that_hangs_lets_nobody_in_and_disturbs_nobody():
                 quiet(inside)
             ended += client.ended
         equal(ended, 20, "closed without a CONNACK")
-        check(time.monotonic() - started < 15, "in time")
+        bounds.seconds(time.monotonic() - started, 15, "all are closed")
         quiet(inside)
 
 

@@ -33,10 +33,11 @@ class Guarded(Configured):
     """A node with a configuration of its own that can be changed while it runs."""
 
     has_data = False
+    has_admin = False
     listener = ""  # further keys of it
 
     def __init__(self, config, loops=2, **files):
-        super().__init__(config, loops, data=self.has_data, files=files)
+        super().__init__(config, loops, data=self.has_data, admin=self.has_admin, files=files)
 
     def write(self, config, **files):
         head = "[[listener]]\nport = 0\n" + self.listener

@@ -1,15 +1,24 @@
 """Many who log in at once, and who tries too often: nobody keeps out those who have the right.
 More rules are in tests/scripts/access/failed_logins.txt."""
+import signal
 import socket
 import time
 
+from tests.wire import bounds
 from tests.wire.auth.guarded import Guarded, passwd, user
-from tests.wire.harness import OWN, main, memory, slow, time_factor
+from tests.wire.harness import OWN, main, measured, memory, slow
 from tests.wire.messages import quiet
 from tools.testbed import check, equal, until
 from tools.testbed.packets import BAD_PASSWORD, NOT_AUTHORIZED, connect, publish
 
 KEPT_OUT = None  # no CONNACK: the connection is closed after a while
+
+
+class Counted(Guarded):
+    has_admin = True
+
+    def count(self, name):
+        return self.samples(f"skald_{name}_total ")[0]
 
 
 def entry(name):
@@ -29,29 +38,28 @@ def outcome(client, patience):
 
 @OWN
 def test_all_clients_of_a_user_come_back_at_once():
-    with Guarded("[auth]\n" + entry("bob")) as broker:
+    with Counted("[auth]\nhash_threads = 2\n" + entry("bob")) as broker:
         clients = [broker.socket(4) for _ in range(400)]
-        started = time.monotonic()
         for number, one in enumerate(clients):
             one.send(connect(f"c{number}", 4, user_name="bob", password="sesame"))
         for one in clients:
             equal(one.next(30).reason, 0, "CONNACK")
-        took = time.monotonic() - started
-        check(took < 5 * time_factor(), f"{took:.1f} s; one comparison each would take 12 s")
+        until(lambda: broker.count("logins_remembered") >= 398, "each thread has compared once")
 
 
 @OWN
 def test_clients_that_have_gone_keep_nobody_waiting():
-    with Guarded("[auth]\n" + entry("bob")) as broker:
+    with Counted("[auth]\nhash_threads = 2\n" + entry("bob")) as broker:
+        broker.process.send_signal(signal.SIGSTOP)  # so all have gone before it reads them
         for number in range(300):
             with socket.socket() as one:
                 one.bind((f"127.2.{number // 10}.1", 0))
                 one.connect(("127.0.0.1", broker.port))
                 one.sendall(connect("x", 5, user_name=f"n{number}", password="no"))
-        started = time.monotonic()
+        broker.process.send_signal(signal.SIGCONT)
         quiet(broker.user("bob"))
-        took = time.monotonic() - started
-        check(took < 2 * time_factor(), f"bob waited {took:.1f} s for clients that are gone")
+        compared = broker.count("login_failures")
+        check(compared < 60, f"bob has waited for {compared:.0f} clients that are gone")
 
 
 @OWN
@@ -72,6 +80,7 @@ def test_one_tenants_storm_does_not_hold_up_another():
 @slow
 @OWN
 @memory(128)
+@measured
 def test_a_stranger_takes_as_long_as_a_friend():
     code, entry, _ = passwd("bob", "--memory", "65536", password="sesame")
     equal(code, 0)
@@ -84,13 +93,15 @@ def test_a_stranger_takes_as_long_as_a_friend():
         for again in (False, True):  # what is remembered is so of both
             pairs = [[took(name, f"wrong{n}") for name in ("bob", "mallory")] for n in range(8)]
             known, unknown = (min(times) for times in zip(*pairs))
-            check(0.4 < known / unknown < 2.5 or again and max(known, unknown) < 0.01,
-                  f"{known} s for a known name, {unknown} s for another")
+            if not again or max(known, unknown) >= 0.01:
+                bounds.below(max(known / unknown, unknown / known), 2.5, "times",
+                             "the slower refusal of a known name and another")
 
 
 @slow
 @OWN
 @memory(384)
+@measured
 def test_hashing_holds_up_nobody_and_its_queue_is_bounded():
     code, entry, _ = passwd("bob", "--memory", "262144", password="sesame")
     equal(code, 0)
@@ -103,9 +114,8 @@ def test_hashing_holds_up_nobody_and_its_queue_is_bounded():
         for number, one in enumerate(logins):
             one.send(connect(f"c{number}", user_name="bob", password="sesame"))
         for _ in range(20):
-            started = time.monotonic()
-            equal(other.ask(publish("t", b"x")).topic, "t")
-            check(time.monotonic() - started < 1, "the loop waits for a hash")
+            with bounds.within(1, "a round trip beside the hashes"):
+                equal(other.ask(publish("t", b"x")).topic, "t")
         results = [outcome(one, 60) for one in logins]
         check(set(results) <= {0, KEPT_OUT} and results.count(0) >= 3, f"outcomes: {results}")
 

@@ -11,7 +11,8 @@ import threading
 
 from tests.wire.bridges.ends import Mosquitto
 from tests.wire.clients.stock import BUILT, installed
-from tests.wire.harness import OWN, folder, have, main, memory, on_one_and_three, slow
+from tests.wire.harness import (OWN, folder, from_registries, have, main, memory, on_one_and_three,
+                                slow)
 from tests.wire.messages import leave
 from tests.wire.retained.helpers import expect_whole_feed
 from tools.testbed import (LONG, PATIENCE, Client, Cluster, Server, WireError, equal, free_ports,
@@ -97,12 +98,14 @@ def homie_devices_end_as_ready(broker):
 
 @slow
 @on_one_and_three
+@from_registries
 def test_homie_with_skald(count):
     homie_devices_end_as_ready(skald(count))
 
 
 @slow
 @OWN
+@from_registries
 def test_homie_with_mosquitto():
     homie_devices_end_as_ready(mosquitto())
 
@@ -126,12 +129,14 @@ def moleculer_stream_arrives(broker):
 @slow
 @memory(64)
 @on_one_and_three
+@from_registries
 def test_moleculer_with_skald(count):
     moleculer_stream_arrives(skald(count))
 
 
 @slow
 @OWN
+@from_registries
 def test_moleculer_with_mosquitto():
     moleculer_stream_arrives(mosquitto())
 

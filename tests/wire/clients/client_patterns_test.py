@@ -6,7 +6,8 @@ import struct
 import sys
 import time
 
-from tests.wire.harness import OWN, brokers, main, slow
+from tests.wire import bounds
+from tests.wire.harness import OWN, brokers, main, measured, slow
 from tests.wire.retained.helpers import retain, retained_now
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import PINGREQ, PINGRESP, puback, publish, suback, subscribe
@@ -45,6 +46,7 @@ def home_devices(client):
 
 
 @BOTH
+@measured
 def test_home_assistant(broker):
     home_devices(broker.client("devices", 4))
     started = time.monotonic()
@@ -78,8 +80,7 @@ def test_home_assistant(broker):
             else:
                 states[got.topic] = got.payload
     equal(len(states), 2 * DISCOVERED, "all states, whatever their number")
-    took = time.monotonic() - started
-    check(took < 10, f"{took:.1f} s; it gives up on a SUBACK after 10")
+    bounds.seconds(time.monotonic() - started, 10, "its start")  # then it gives up on a SUBACK
     # Its birth is seen by devices, and its will when it dies.
     watcher = broker.subscriber("homeassistant/status", version=4)
     watcher.expect(publish("homeassistant/status", "online", version=4, retain=True))
@@ -194,6 +195,7 @@ def test_cloned_client_ids():
 
 @slow
 @OWN
+@measured
 def test_camera_frames():
     """Frames of 100 KB to nearly 1 MB, ten a second from several cameras; buttons stay quick."""
     with Node(2) as broker:
@@ -213,7 +215,7 @@ def test_camera_frames():
                 got = [viewer.next() for _ in cameras]
                 equal({p.topic: (len(p.payload), set(p.payload)) for p in got},
                       {f"frigate/{i}": (sizes[(turn + i) % 3], {turn}) for i in range(3)})
-        check(slowest < 2, f"a button took {slowest:.2f} s")
+        bounds.seconds(slowest, 2, "the slowest button")
 
 
 if __name__ == "__main__":

@@ -12,7 +12,7 @@ import sys
 from tests.docs.page import blocks
 from tests.wire.admin.chromium import Chromium
 from tests.wire.clients.stock import BUILT, installed
-from tests.wire.harness import OWN, folder, have, main, slow
+from tests.wire.harness import OWN, folder, from_registries, have, main, slow
 from tests.wire.messages import acked, take_one
 from tools.testbed import (LONG, ROOT, Configured, Node, Server, ask, check, ctl, equal, free_ports,
                            read_file, until, write_file)
@@ -123,12 +123,14 @@ def test_guide_service_with_paho_of_apt():
 
 @slow
 @OWN
+@from_registries
 def test_guide_service_with_paho_of_pypi():
     service_answers(python_of_pypi())
 
 
 @slow
 @OWN
+@from_registries
 def test_guide_page_gets_a_reply_that_came_while_it_was_offline():
     modules, python = installed(BUILT, "browser", "node_modules"), python_of_apt()
     (port,) = free_ports(1)
@@ -172,6 +174,7 @@ def outbox(broker):
 
 @slow
 @OWN
+@from_registries
 def test_guide_go_program_loses_neither_orders_nor_replies():
     def till():
         return Server(["sh", "-c", "exec ./till <>keyboard >&2"], cwd=broker.place)

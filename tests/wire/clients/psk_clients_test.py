@@ -5,7 +5,7 @@ import pathlib
 import subprocess
 
 from tests.wire.clients.stock import BUILT, installed, modules_of_apt
-from tests.wire.harness import OWN, folder, have, main, slow
+from tests.wire.harness import OWN, folder, from_registries, have, main, slow
 from tests.wire.listeners.keyed import AS_USER, HEX, KEY, Keyed, rsa_certificate
 from tools.testbed import PATIENCE, check, equal
 from tools.testbed.packets import connect
@@ -59,12 +59,21 @@ def test_psk_paho_c():
     connects("paho", ["-lpaho-mqtt3cs"], [])
 
 
+def mqtt_js_publishes(modules):
+    publishes(lambda port: [have("node"), SOURCES / "publish.js", port, "meter", KEY],
+              env={**os.environ, "NODE_PATH": modules})
+
+
 @slow
 @OWN
-def test_psk_mqtt_js():
-    for modules in filter(os.path.isdir, (modules_of_apt(), f"{BUILT}/browser/node_modules")):
-        publishes(lambda port: [have("node"), SOURCES / "publish.js", port, "meter", KEY],
-                  env={**os.environ, "NODE_PATH": modules})
+def test_psk_mqtt_js_of_apt():
+    mqtt_js_publishes(modules_of_apt())
+
+
+@OWN
+@from_registries
+def test_psk_mqtt_js_of_npm():
+    mqtt_js_publishes(installed(BUILT, "browser", "node_modules"))
 
 
 @slow

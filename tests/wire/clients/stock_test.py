@@ -1,6 +1,5 @@
 """Stock clients against the node: mosquitto_pub and mosquitto_sub, paho and node-mqtt as apt has
-them, and those of other languages that `./dev clients` builds. One that is not there is a visible
-skip."""
+them, and those of other languages that `./dev clients` builds and runs."""
 import json
 import os
 import signal
@@ -8,8 +7,9 @@ import subprocess
 import sys
 import time
 
+from tests.wire import bounds
 from tests.wire.clients.stock import Paho, Subscriber, built_client, paho, stream_is_whole, versions
-from tests.wire.harness import Skip, brokers, have, main, slow
+from tests.wire.harness import Skip, brokers, from_registries, have, main, measured, slow
 from tools.testbed import PATIENCE, Node, check, equal, until
 from tools.testbed.packets import PINGREQ, PINGRESP, prop, publish
 
@@ -59,6 +59,7 @@ def test_mosquitto_properties(broker):
                     "%P|%C|%R|%D|%E|%F|%p", "-D", "subscribe", "subscription-identifier", "5",
                     "-D", "connect", "receive-maximum", "2") as subscriber:
         subscriber.subscribed()
+        started = time.monotonic()
         mosquitto_pub(broker, "-V", "mqttv5", "-q", "1", "-t", "props", "-m", "body",
                       "-D", "publish", "user-property", "b", "1",
                       "-D", "publish", "user-property", "a", "2",
@@ -72,7 +73,7 @@ def test_mosquitto_properties(broker):
         check("b:1" in line[0] and "a:2" in line[0] and line[0].index("b:1") < line[0].index("a:2"),
               f"user properties in order: {line}")
         equal(line[1:4] + line[5:], ["text/plain", "answer", "c0", "1", "body"])
-        check(98 <= int(line[4]) <= 100, f"expiry {line[4]}")
+        check(98 - (time.monotonic() - started) < int(line[4]) <= 100, f"expiry {line[4]}")
 
 
 def test_mosquitto_will(broker):
@@ -257,24 +258,29 @@ def test_node_mqtt(broker):
 # -- clients of other languages, built by `./dev clients`
 
 
+@from_registries
 def test_paho_for_go(broker):
     built_client("go", 4, "go", broker.port)
 
 
+@from_registries
 def test_rumqttc_for_rust(broker):
     built_client("rust", 5, "rust", broker.port)
 
 
+@from_registries
 def test_paho_for_java(broker):
     built_client("java", 5, "java/Client.class", broker.port)
 
 
+@from_registries
 def test_hivemq_client(broker):
     built_client("hivemq", 5, "java/HiveMq.class", broker.port)
 
 
 # -- all together
 
+@measured
 def test_clients_of_all_kinds_together(broker):
     """A raw v5 client, mosquitto_sub 3.1 and paho see the same stream in the same order."""
     raw = broker.subscriber("together")
@@ -293,7 +299,7 @@ def test_clients_of_all_kinds_together(broker):
         for text in wanted:
             raw.expect(publish("together", text, properties=prop(0x03, "t")))
         raw.exchange(PINGREQ, PINGRESP)
-        check(time.monotonic() - started < PATIENCE, "in time")
+        bounds.seconds(time.monotonic() - started, 20, "200 messages reach all")
 
 
 if __name__ == "__main__":

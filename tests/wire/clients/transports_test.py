@@ -4,7 +4,7 @@ import contextlib
 
 from tests.wire.certificates import Authority
 from tests.wire.clients.stock import Paho, built_client, stream_is_whole, versions
-from tests.wire.harness import OWN, folder, main
+from tests.wire.harness import OWN, folder, from_registries, main
 from tests.wire.listeners.transports import TLS, WS, WSS, Listening, tls_listener
 from tools.testbed import PATIENCE, until
 
@@ -50,21 +50,25 @@ def test_paho_for_python():
 
 
 @OWN
+@from_registries
 def test_paho_for_go():
     over_each_transport("go", 4, "go")
 
 
 @OWN
+@from_registries
 def test_rumqttc_for_rust():
     over_each_transport("rust", 5, "rust")
 
 
 @OWN
+@from_registries
 def test_paho_for_java():
     over_each_transport("java", 5, "java/Client.class")
 
 
 @OWN
+@from_registries
 def test_hivemq_client():
     over_each_transport("hivemq", 5, "java/HiveMq.class")
 

@@ -13,7 +13,7 @@ import sys
 
 from tests.wire.admin.queues import example, names, seen, table
 from tests.wire.clients.stock import BUILT, SOURCES, installed, modules_of_apt, modules_of_npm
-from tests.wire.harness import OWN, have, main, slow
+from tests.wire.harness import OWN, from_registries, have, main, slow
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import LONG, ROOT, Server, check, equal, until
 from tools.testbed.packets import puback, publish
@@ -186,21 +186,25 @@ def test_mqtt_js_of_apt_loses_nothing():
 
 
 @OWN
+@from_registries
 def test_paho_of_pypi_loses_nothing():
     nothing_is_lost(paho_of_pypi, "prefetch = 1")
 
 
 @OWN
+@from_registries
 def test_mqtt_js_of_npm_loses_nothing():
     nothing_is_lost(mqtt_js_of_npm)
 
 
 @OWN
+@from_registries
 def test_faststream_loses_nothing():
     nothing_is_lost(faststream, "prefetch = 10")
 
 
 @OWN
+@from_registries
 def test_paho_for_go_loses_nothing():
     nothing_is_lost(paho_for_go, "prefetch = 4")
 
@@ -226,11 +230,13 @@ def test_workers_of_apt_survive_slow_jobs():
 
 
 @OWN
+@from_registries
 def test_workers_of_the_registries_survive_slow_jobs():
     slow_jobs_run_once(paho_of_pypi, mqtt_js_of_npm, faststream)
 
 
 @OWN
+@from_registries
 def test_paho_for_go_survives_slow_jobs():
     slow_jobs_run_once(paho_for_go)
 
@@ -257,6 +263,7 @@ def test_a_late_ack_of_mqtt_js_of_apt_settles_no_other_job():
 
 
 @OWN
+@from_registries
 def test_a_late_ack_of_mqtt_js_of_npm_settles_no_other_job():
     late_ack_settles_nothing(modules_of_npm())
 
@@ -264,6 +271,7 @@ def test_a_late_ack_of_mqtt_js_of_npm_settles_no_other_job():
 # -- Node-RED acknowledges on arrival
 
 @OWN
+@from_registries
 def test_node_red_gets_every_job_and_retries_none():
     jobs = thousand_jobs({20: "bad", 120: "bad", 270: "bad"})
     with Team(node_red, RETRIES) as team:
@@ -275,6 +283,7 @@ def test_node_red_gets_every_job_and_retries_none():
 
 
 @OWN
+@from_registries
 def test_node_red_loses_its_backlog_in_a_restart():
     """Even `prefetch = 1` does not keep the jobs in the queue."""
     jobs = thousand_jobs({}, milliseconds=200)

@@ -6,8 +6,9 @@ import socket
 import sys
 import time
 
+from tests.wire import bounds
 from tests.wire.cluster.helpers import Nodes
-from tests.wire.harness import OWN, main, memory, slow, time_factor
+from tests.wire.harness import OWN, main, measured, memory, slow
 from tests.wire.messages import KEPT
 from tools.testbed import PATIENCE, Cluster, WireError, check, elapse, equal, until
 from tools.testbed.packets import PINGREQ, PINGRESP, connect, puback, publish, subscribe
@@ -28,6 +29,7 @@ def round_trip(source, to, topic, payload):
 @slow
 @OWN
 @memory(400)
+@measured
 def test_a_broken_link_between_two_nodes():
     """Longer than a liveness epoch and its clients' grace: nobody may lose them."""
     with Nodes() as nodes:
@@ -42,7 +44,7 @@ def test_a_broken_link_between_two_nodes():
                     took = round_trip(clients[source], clients[to], f"to/{to}", str(deadline))
                     slowest = max(slowest, *took)
                 clients[a].readable(0.02)  # a moderate load
-            check(slowest < 1.5 * time_factor(), f"a message took {slowest:.2f} s")
+            bounds.seconds(slowest, 1.5, "the slowest message")
             subscriber = nodes.cluster.nodes[a].subscriber(("new", 1))
             round_trip(clients[b], subscriber, "new", "one")
             nodes.hold([(a, b), (b, a)], False)
@@ -53,6 +55,7 @@ def test_a_broken_link_between_two_nodes():
 @slow
 @OWN
 @memory(400)
+@measured
 def test_a_node_without_the_others_sends_its_clients_away():
     with Nodes() as nodes:
         alone, other = nodes.cluster.nodes[1:]
@@ -74,12 +77,10 @@ def test_a_node_without_the_others_sends_its_clients_away():
             except WireError:  # no answer yet
                 return False
         until(turned_away, "new clients are turned away", PATIENCE)
-        took = time.monotonic() - began
-        check(took < 2.5 * time_factor(), f"the first new client was closed after {took:.2f} s")
+        bounds.seconds(time.monotonic() - began, 2.5, "the first new client is closed")
         while got := client.receive(PATIENCE):  # DISCONNECT
             check(got[0] >> 4 != 4, f"a PUBACK for a message that never left the node: {got!r}")
-        took = time.monotonic() - began
-        check(took < 10 * time_factor(), f"the client was closed after {took:.2f} s")
+        bounds.seconds(time.monotonic() - began, 10, "the old client is closed")
         equal(other.client("moves", clean=False, properties=KEPT).connack.present, 1, "present")
         check(not subscriber.readable(0), "nobody has got the message")
         nodes.hold(cut, False)
@@ -126,6 +127,7 @@ def test_a_client_that_leaves_a_node_without_the_others_leaves_its_will():
 @slow
 @OWN
 @memory(400)
+@measured
 def test_39_strangers_on_the_port_of_nodes():
     """Silent ones, and bytes that promise much or mean nothing: the nodes do not notice, and a node
     that comes back finds the others."""
@@ -146,9 +148,8 @@ def test_39_strangers_on_the_port_of_nodes():
                     pass  # turned away already
                 if number % 50 == 0:
                     took = round_trip(source, to, "a", str(number))
-                    check(max(took) < time_factor(), f"a message took {took} s")
-            grown = cluster.nodes[0].memory() - before
-            check(grown < 40 << 20, f"{grown} bytes for strangers")
+                    bounds.seconds(max(took), 1, "the slowest message")
+            bounds.memory(cluster.nodes[0].memory() - before, 40 << 20, "memory for strangers")
             cluster.kill(2)
             cluster.start(2)
             cluster.wait()

@@ -73,9 +73,9 @@ def slow_reader(near, far, count=3000, pause_s=3, rest_s=0):
     return count - got
 
 
-def pings_without_a_majority(cluster):
+def pings_without_a_majority(cluster, answer_s=1.5):
     """Two nodes stand still for 6 s. Returns how many of ten clients of the third are closed, which
-    have a keep-alive of 2 s; half of them publish, too."""
+    have a keep-alive of 2 s; half of them publish, too. Each waits `answer_s` for a ping."""
     clients = [cluster.nodes[2].client(f"pings{number}", keep_alive=2) for number in range(10)]
     closed = set()
 
@@ -85,7 +85,7 @@ def pings_without_a_majority(cluster):
             for number, client in enumerate(clients):
                 try:
                     client.send(*(before if number % 2 else ()), PINGREQ)
-                    while (packet := client.next(1.5)).data != PINGRESP:
+                    while (packet := client.next(answer_s)).data != PINGRESP:
                         check(packet.type == PUBACK, "closed")
                 except WireError:
                     closed.add(number)

@@ -3,8 +3,9 @@ version. tests/scripts/cluster/waits*.txt cut that of the other stores."""
 import sys
 import time
 
-from tests.wire.harness import OWN, main, memory, slow, time_factor
-from tools.testbed import PATIENCE, Cluster, check, equal
+from tests.wire import bounds
+from tests.wire.harness import OWN, main, measured, memory, slow
+from tools.testbed import LONG, PATIENCE, Cluster, check, equal
 from tools.testbed.packets import (DISCONNECT, PUBACK, PUBREC, Packet, connect, prop, publish,
                                    pubrec, pubrel, subscribe, unsubscribe)
 
@@ -45,12 +46,13 @@ def every_wait_ends(settings, victims):
                  for name, wait in prepare_waits(cluster.nodes[2], version).items()]
         for victim in victims:
             cluster.kill(victim)
-        deadline = time.monotonic() + LONGEST * time_factor()
+        began = time.monotonic()
         for _, client, packet in waits:
             client.send(packet)
         for name, client, _ in waits:
             what = f"{name} in version {client.version}"
-            check(client.readable(max(0, deadline - time.monotonic())), f"{what} still waits")
+            check(client.readable(LONG), f"{what} still waits")
+            bounds.seconds(time.monotonic() - began, LONGEST, "the longest wait")
             got = client.receive()
             if got is None:
                 continue
@@ -62,6 +64,7 @@ def every_wait_ends(settings, victims):
 @slow
 @OWN
 @memory(400)
+@measured
 def test_only_the_inboxes_have_no_quorum():
     """Their one voter is the founder. The other nodes keep their liveness epochs and leases."""
     every_wait_ends({"store.inbox.voter_count": 1,

@@ -6,7 +6,7 @@ import sys
 from tests.wire.cluster import scenes
 from tests.wire.cluster.helpers import metrics
 from tests.wire.harness import OWN, main, memory, slow
-from tools.testbed import READY, Client, Cluster, ask, check, ctl, equal, until
+from tools.testbed import PATIENCE, READY, Client, Cluster, ask, check, ctl, equal, until
 from tools.testbed.packets import PINGREQ, PINGRESP, connect, disconnect, publish, subscribe
 
 
@@ -28,7 +28,7 @@ def test_a_reader_that_pauses_on_another_node_misses_nothing():
 @OWN
 def test_clients_that_ping_stay_while_there_is_no_majority():
     with ready_cluster() as cluster:
-        equal(scenes.pings_without_a_majority(cluster), 0, "clients closed")
+        equal(scenes.pings_without_a_majority(cluster, PATIENCE), 0, "clients closed")
 
 
 @slow

@@ -3,10 +3,11 @@ import os
 import time
 from concurrent import futures
 
+from tests.wire import bounds
 from tests.wire.cluster.capacity import EDGE
 from tests.wire.distance.scenes import (PERSISTENT, alarm_delays, closed_links, is_served,
                                         leader_zone, leaders, numbered, three_nodes, viewing)
-from tests.wire.harness import OWN, main, memory, slow
+from tests.wire.harness import OWN, main, measured, memory, slow
 from tests.wire.messages import take_one
 from tools.testbed import READY, check, elapse, equal, run, until
 from tools.testbed.packets import PUBACK, publish, suback, subscribe
@@ -45,6 +46,7 @@ def test_a_long_link_stays_open_after_an_outage():
 @slow
 @OWN
 @memory(200)
+@measured
 def test_a_dashboard_that_overloads_the_link_of_an_edge_node_harms_nobody():
     """It subscribes to 15 Mbit/s, and the link carries 10."""
     with three_nodes(hosts=4) as cluster:
@@ -55,11 +57,10 @@ def test_a_dashboard_that_overloads_the_link_of_an_edge_node_harms_nobody():
             began = time.monotonic()
             late_s = max(alarm_delays(cluster.nodes[0], cluster.nodes[1], 1880, seconds=20))
         mbit = sum(size for at, size in seen if 5 < at - began < 20) * 8 / 15e6
-        stays = is_served(neighbour)
-        result = (f"the dashboard got {mbit:.1f} Mbit/s; deliveries within the core took up to "
-                  f"{late_s:.1f} s; the edge {'kept' if stays else 'closed'} its other client")
-        print(result)
-        check(mbit > 5 and late_s < 3 and stays, result)
+        check(is_served(neighbour), "the edge has closed its other client")
+        check(seen, "the dashboard got nothing")
+        bounds.above(mbit, 5, "Mbit/s", "the dashboard gets")
+        bounds.seconds(late_s, 3, "the slowest delivery within the core")
 
 
 @slow

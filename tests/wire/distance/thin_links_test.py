@@ -2,10 +2,11 @@
 import os
 from concurrent import futures
 
+from tests.wire import bounds
 from tests.wire.clients.stock import installed
 from tests.wire.distance.scenes import (PERSISTENT, beside_a_slow_viewer, bridge_backlog_per_s,
                                         bridged, numbered, store)
-from tests.wire.harness import OWN, main, memory, slow
+from tests.wire.harness import OWN, main, measured, memory, slow
 from tests.wire.messages import take_one
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import PATIENCE, Server, check, elapse, equal, until
@@ -41,11 +42,14 @@ client.loop_forever()
 
 @slow
 @OWN
+@measured
 def test_a_slow_viewer_does_not_delay_the_alarms_of_others():
-    delays, viewed = beside_a_slow_viewer(readings_per_s=600, seconds=15)
-    print(f"alarms were up to {max(delays):.2f} s late; the viewer got {viewed} bytes")
-    check(max(delays) < 3, f"alarms were {max(delays):.1f} s late")
-    check(viewed > 900_000, f"the viewer got {viewed} bytes, less than half of its link's rate")
+    delays, viewed = beside_a_slow_viewer(readings_per_s=600, seconds=15, grace_s=PATIENCE)
+    # The viewer's link needs 72 s for the readings, so an alarm that waits for it does not come.
+    check(delays[-1] < PATIENCE, "the last alarm has not come")
+    check(viewed > 0, "the viewer got nothing")
+    bounds.seconds(max(delays), 3, "the latest alarm")
+    bounds.above(viewed / 1000, 900, "KB", "the viewer gets")  # half of its link's rate
 
 
 @OWN
@@ -86,11 +90,10 @@ def test_a_message_of_a_bridge_may_take_longer_than_the_keep_alive():
 
 @slow
 @OWN
+@measured
 def test_the_backlog_of_a_bridge_uses_a_long_link():
     """20 messages in flight would allow 33 a second. The link takes about 550."""
-    rate = bridge_backlog_per_s(10)
-    print(f"{rate:.0f} messages a second")
-    check(rate > 120, f"the backlog left at {rate:.0f} messages a second")
+    bounds.above(bridge_backlog_per_s(10), 120, "/s", "messages of the backlog")
 
 
 def paho_replays(size):

@@ -3,7 +3,8 @@ import socket
 import sys
 import time
 
-from tests.wire.harness import brokers, main
+from tests.wire import bounds
+from tests.wire.harness import brokers, main, measured
 from tools.testbed import check, equal
 from tools.testbed.packets import ack, publish, suback, subscribe
 
@@ -20,12 +21,12 @@ def in_pieces(client, packet, *cuts):
         client.send(packet[start:end])
 
 
-def check_prompt(waits, what):
-    slow = [round(wait * 1000) for wait in waits if wait > DELAYED]
-    check(len(slow) <= len(waits) // 4, f"{what}: waited {slow} ms, {len(slow)} of {len(waits)}")
+def note_waits(waits, what):
+    bounds.seconds(sorted(waits)[-1 - len(waits) // 4], DELAYED, f"{what}, three of four")
 
 
 @BOTH
+@measured
 def test_packets_in_pieces(broker):
     """MicroPython's umqtt and Adafruit's MiniMQTT write one PUBLISH in three to five pieces."""
     client = broker.client("pieces")
@@ -36,10 +37,11 @@ def test_packets_in_pieces(broker):
             in_pieces(client, publish("a/b", b"x" * size, 1, packet_id), 1, 5, 9)
             equal(client.next().type, 4, "PUBACK")
             waits.append(time.monotonic() - started)
-        check_prompt(waits, f"{what} publishes")
+        note_waits(waits, f"{what} publishes")
 
 
 @BOTH
+@measured
 def test_subscribe_in_pieces(broker):
     client = broker.client("pieces")
     waits = []
@@ -48,10 +50,11 @@ def test_subscribe_in_pieces(broker):
         in_pieces(client, subscribe(packet_id, f"a/{packet_id}"), 2, 6)
         client.expect(suback(packet_id, 0))
         waits.append(time.monotonic() - started)
-    check_prompt(waits, "SUBSCRIBE")
+    note_waits(waits, "SUBSCRIBE")
 
 
 @BOTH
+@measured
 def test_flow_in_pieces(broker):
     """The client's PUBREL is answered, its PUBREC and PUBCOMP may be the last for a while."""
     client = broker.subscriber(("own", 2), name="pieces")
@@ -68,7 +71,7 @@ def test_flow_in_pieces(broker):
             elif packet.type == 6:
                 in_pieces(client, ack(0x70, packet.packet_id), 1)
         waits.append(time.monotonic() - started)
-    check_prompt(waits, "QoS 2 both ways")
+    note_waits(waits, "QoS 2 both ways")
 
 
 def keep_alive_timer(broker, client):

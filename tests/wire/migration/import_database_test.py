@@ -11,8 +11,8 @@ import sys
 import threading
 import time
 
-from tests.wire import harness
-from tests.wire.harness import OWN, folder, main, memory
+from tests.wire import bounds
+from tests.wire.harness import OWN, folder, main, measured, memory
 from tests.wire.migration.old_site import USERS, Mosquitto, Moved, Site, listening
 from tools.testbed import (PATIENCE, ROOT, Client, Node, WireError, ask, check, equal, read_file,
                            skald, until)
@@ -415,10 +415,10 @@ def spend_moving_day(retained, sessions, each):
 
 
 @OWN
+@measured
 def test_the_moving_day():
     gap = spend_moving_day(retained=1000, sessions=50, each=10)
-    print(f"{gap:.1f} s without a broker")
-    check(gap < 5 * harness.time_factor(), f"{gap:.1f} s without a broker")
+    bounds.seconds(gap, 5, "without a broker")
 
 
 if __name__ == "__main__":

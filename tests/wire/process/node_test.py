@@ -6,7 +6,8 @@ import socket
 import sys
 import time
 
-from tests.wire.harness import MB, OWN, Bystander, folder, main, slack, slow
+from tests.wire import bounds
+from tests.wire.harness import MB, OWN, Bystander, folder, main, measured, slow
 from tests.wire.nodes import run_config
 from tools.testbed import Node, check, equal, read_file, run, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, connect, prop, puback, publish, suback,
@@ -197,6 +198,7 @@ def test_listens_on_loopback_only():
 
 @slow
 @OWN
+@measured
 def test_sigterm_tells_clients_and_ends_with_0():
     for loops in (1, 4):
         for name in (signal.SIGTERM, signal.SIGINT):
@@ -211,10 +213,11 @@ def test_sigterm_tells_clients_and_ends_with_0():
             for client in [*old, half]:
                 client.expect_end()
             equal(broker.ended(), 0, "exit code")
-            check(time.monotonic() - started < 15, "within the grace")
+            bounds.seconds(time.monotonic() - started, 15, "the node ends")
 
 
 @OWN
+@measured
 def test_sigterm_under_load():
     """A client that does not read, a flood, and a half-open socket do not hold the end up."""
     broker = Node(2)
@@ -233,7 +236,7 @@ def test_sigterm_under_load():
     started = time.monotonic()
     broker.process.send_signal(signal.SIGTERM)
     equal(broker.ended(40), 0, "exit code")
-    check(time.monotonic() - started < 15, "within the grace")
+    bounds.seconds(time.monotonic() - started, 15, "the node ends")
 
 
 @OWN
@@ -261,6 +264,7 @@ def test_sighup_does_no_harm():
 
 @slow
 @OWN
+@measured
 def test_connections_come_and_go():
     """3,000 at once, ten times 300 in turn: descriptors and memory come back."""
     with Node(4, {"log.level": "notice"}) as broker:
@@ -285,7 +289,7 @@ def test_connections_come_and_go():
                 client.exchange(PINGREQ, PINGRESP)
             broker.forget_clients()
         until(lambda: broker.sockets() <= at_rest + 5, "all sockets are closed")
-        check(broker.memory() < full + slack(64 * MB), "no leak that shows")
+        bounds.memory(broker.memory() - full, 64 * MB)
 
 
 if __name__ == "__main__":

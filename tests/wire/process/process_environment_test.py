@@ -11,7 +11,7 @@ import time
 from tests.wire.admin.monitored import Seen, hashed, of, two_tenants, user, values_of
 from tests.wire.harness import OWN, Skip, folder, main, slow
 from tests.wire.nodes import run_config
-from tools.testbed import Configured, Node, check, equal, free_ports, read_file, run, until
+from tools.testbed import LONG, Configured, Node, check, equal, free_ports, read_file, run, until
 from tools.testbed.packets import connect, publish, suback, subscribe
 
 
@@ -119,18 +119,21 @@ def test_log_levels_have_our_names():
 @slow
 @OWN
 def test_new_connections_do_not_flood_the_log():
-    with Node(1) as broker:
+    with Node(1, {"mqtt.connect_timeout_ms": 1000 * LONG}) as broker:
         def come():
             with socket.create_connection(("127.0.0.1", broker.port), 10) as link:
-                link.sendall(b"\x10")  # without a byte it is a health check, which has no line
+                link.sendall(b"\x10")
+        # Without a byte it is a health check, which has no line. The node finds all bytes at once,
+        # however slowly they were sent.
+        clients = [broker.socket() for _ in range(6000)]
+        until(lambda: broker.sockets() >= 6000, "all are accepted")
+        broker.process.send_signal(signal.SIGSTOP)
+        for client in clients:
+            client.send(b"\x10")
         started = time.monotonic()
-        for _ in range(6000):
-            come()
-        took = time.monotonic() - started
-        if took > 4:
-            raise Skip(f"no flood: 6000 connections in {took:.1f} s")
+        broker.process.send_signal(signal.SIGCONT)
         until(lambda: come() or broker.logged("New connections: .* more not written"), "left out")
-        lines = len(broker.logged("New connection from"))
+        lines, took = len(broker.logged("New connection from")), time.monotonic() - started
         check(lines <= 1000 * (took + 2), f"{lines} lines in {took:.1f} s")
 
 

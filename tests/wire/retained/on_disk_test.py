@@ -2,10 +2,11 @@
 import random
 import sys
 
-from tests.wire.harness import MB, OWN, folder, main, memory, slack, slow
+from tests.wire import bounds
+from tests.wire.harness import MB, OWN, folder, main, measured, memory, slow
 from tests.wire.messages import silent
 from tests.wire.retained.helpers import retain
-from tools.testbed import Node, ask, check, equal, until
+from tools.testbed import Node, ask, check, equal
 from tools.testbed.packets import prop, puback, publish, subscribe
 
 
@@ -68,6 +69,7 @@ def test_they_come_before_what_the_client_publishes_after_its_subscribe():
 @slow
 @OWN
 @memory(400)
+@measured
 def test_they_take_no_memory_even_if_replaced_while_a_client_does_not_read():
     no_burst = {"mqtt.max_queued_bytes": MB}  # the live copies would wait for the client
     with folder() as data, Node(env={"node.data_dir": data, **no_burst}) as node:
@@ -75,7 +77,7 @@ def test_they_take_no_memory_even_if_replaced_while_a_client_does_not_read():
         store(node, [200_000] * 500)
         node.subscriber(("#", 0))
         wanted = store(node, [200_001] * 500)
-        until(lambda: node.memory() < empty + slack(70 * MB), "the buffers are freed", 60)
+        bounds.memory_returns(lambda: node.memory() - empty, 70 * MB, "memory that stays", 60)
         expect_all(node.subscriber(("#", 0)), wanted)
 
 

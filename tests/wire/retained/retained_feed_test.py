@@ -4,7 +4,8 @@ import os
 import sys
 import time
 
-from tests.wire.harness import OWN, brokers, main, memory, sanitized, slow
+from tests.wire import bounds
+from tests.wire.harness import OWN, brokers, main, measured, memory, slow
 from tests.wire.messages import silent
 from tests.wire.retained.helpers import retain, retain_many, retained_now
 from tools.testbed import Node, check, elapse, equal, read_file, until
@@ -47,6 +48,7 @@ def test_many_are_delivered_completely():
 
 
 @OWN
+@measured
 def test_a_feed_that_waits_costs_nothing():
     """A client that does not ack: the broker sleeps."""
     with Node(1) as broker:
@@ -55,8 +57,7 @@ def test_a_feed_that_waits_costs_nothing():
         first = [client.next() for _ in range(3)]
         before = cpu_ticks(broker)
         elapse(1.5)
-        used = cpu_ticks(broker) - before
-        check(used < 0.3, f"{used:.2f} s of CPU in 1.5 s of waiting")
+        bounds.seconds(cpu_ticks(broker) - before, 0.3, "CPU in 1.5 s of waiting")
         client.send(*[puback(got.packet_id) for got in first])
         for _ in range(97):
             client.send(puback(client.next().packet_id))
@@ -66,6 +67,7 @@ def test_a_feed_that_waits_costs_nothing():
 @slow
 @OWN
 @memory(80)
+@measured
 def test_a_large_feed_disturbs_nobody():
     """Round trips of others while 50,000 messages are fed to a client."""
     with Node(1) as broker:
@@ -81,13 +83,13 @@ def test_a_large_feed_disturbs_nobody():
             for _ in range(500):
                 equal(fed.next().type, 3, "PUBLISH")
         # Other work of the machine may delay one or the other; a feed would delay all.
-        worst = sorted(took)[-4]
-        check(worst < 0.25, f"round trips of {worst * 1000:.0f} ms during the feed")
+        bounds.seconds(sorted(took)[-4], 0.25, "round trips during the feed")
 
 
 @slow
 @OWN
 @memory(96)
+@measured
 def test_pings_of_a_client_that_is_fed():
     """PINGRESP waits behind what the socket holds, not behind the 20 MB that are due."""
     with Node(1) as broker:
@@ -106,7 +108,7 @@ def test_pings_of_a_client_that_is_fed():
         check(taken < count / 2, f"PINGRESP behind {taken} messages")
         for _ in range(taken, count):
             equal(fed.next().type, 3, "PUBLISH")
-        check(sanitized() or grown < 4_000_000, f"{grown} bytes for a client that does not read")
+        bounds.memory(grown, 4_000_000, "memory for a client that does not read")
 
 
 @BOTH
@@ -179,18 +181,17 @@ def test_a_message_is_live_or_retained(broker):
 
 @OWN
 @memory(64)
+@measured
 def test_many_new_subscriptions_do_not_make_retained_publishes_expensive():
     def cpu_seconds(filters):
         with Node(1) as broker:
             reader = broker.subscriber(*filters)
             before = broker.cpu_seconds()
             retain_many(broker.client(), "state", MANY)
-            for _ in range(MANY):
-                reader.next()
+            equal(len({reader.next().topic for _ in range(MANY)}), MANY, "topics that came")
             return broker.cpu_seconds() - before
     one, many = cpu_seconds(["state/+"]), cpu_seconds([f"state/{i}" for i in range(MANY)])
-    print(f"CPU with one subscription {one:.2f} s, with {MANY} {many:.2f} s")
-    check(many < 5 * one + 0.5, "each publish costs a pass over the subscriptions")
+    bounds.seconds(many, 5 * one + 0.5, f"CPU with {MANY} subscriptions, bounded by that with one")
 
 
 @slow

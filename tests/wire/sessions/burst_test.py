@@ -13,8 +13,10 @@ LIMIT = {"mqtt.max_queued_messages": 200}
 @OWN
 def test_clients_that_publish_to_themselves():
     """Their acks come behind publishes that have to wait for them."""
+    # The acks must flow long before a slow receiver is given up.
+    settings = {**LIMIT, "mqtt.slow_receiver_timeout_ms": 600_000}
     for loops, options in ((1, {}), (2, {"clean": False, "properties": prop(0x11, 600)})):
-        with Node(loops, env=LIMIT) as broker:
+        with Node(loops, env=settings) as broker:
             clients = [broker.client(f"echo{i}", 5, **options) for i in range(2)]
             for client in clients:
                 client.subscribe(("echo", 1))
@@ -25,7 +27,7 @@ def test_clients_that_publish_to_themselves():
                     client.send(*(publish("echo", b"x" * 200, 1, i + 1) for i in range(500)))
                     seen = acked = 0
                     while seen < 1000 or acked < 500:
-                        packet = client.next(4)  # not only when slow receivers are given up
+                        packet = client.next()
                         if packet.type == 3:
                             seen += 1
                             client.send(puback(packet.packet_id))

@@ -2,7 +2,8 @@
 import sys
 import time
 
-from tests.wire.harness import MB, OWN, brokers, main, slack, slow
+from tests.wire import bounds
+from tests.wire.harness import MB, OWN, brokers, main, measured, slow
 from tests.wire.messages import leave
 from tools.testbed import Node, check, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, connect, puback, publish, suback, subscribe,
@@ -29,6 +30,7 @@ def test_keep_alive_of_the_server():
 
 
 @OWN
+@measured
 def test_connect_timeout():
     """Half-open sockets: nothing, a part of CONNECT, bytes that trickle in."""
     with Node(2, {"mqtt.connect_timeout_ms": 2500}) as broker:
@@ -41,7 +43,8 @@ def test_connect_timeout():
         for client in (silent, part, trickle):
             client.expect_end()
             took = time.monotonic() - started
-            check(2.4 <= took < 6.8, f"{took:.2f} s for a connect timeout of 2.5 s")
+            check(took >= 2.4, f"{took:.2f} s for a connect timeout of 2.5 s")
+            bounds.seconds(took, 6.8, "a connect timeout of 2.5 s")
         fine.exchange(PINGREQ, PINGRESP)
         until(lambda: broker.descriptors() < 60, "the sockets are closed")
 
@@ -212,6 +215,7 @@ def test_order_of_many_publishers(broker):
 
 @slow
 @OWN
+@measured
 def test_slow_reader_holds_others_up_for_a_bounded_time():
     """It blocks its publisher for slow_receiver_timeout_ms; then QoS 0 to it is dropped, memory
     stays where it is, and all others get everything in order."""
@@ -231,10 +235,8 @@ def test_slow_reader_holds_others_up_for_a_bounded_time():
                 equal(int(got.payload.split()[0]), i, "order of the quick one")
                 if i % 500 == 0:
                     bystander.exchange(publish("calm", version=4), publish("calm", version=4))
-            took = time.monotonic() - started
-            grown = broker.memory() - before
-            check(took < 20, f"{took:.1f} s for 30 MB beside one slow reader")
-            check(grown < slack(32 * MB), f"{grown >> 20} MB more memory")
+            bounds.seconds(time.monotonic() - started, 20, "30 MB beside one slow reader")
+            bounds.memory(broker.memory() - before, 32 * MB)
             until(lambda b=broker: b.alive(), "the node lives")
 
 

@@ -9,7 +9,8 @@ import signal
 import sys
 import time
 
-from tests.wire.harness import MB, OWN, main, memory, slow
+from tests.wire import bounds
+from tests.wire.harness import MB, OWN, main, measured, memory, slow
 from tests.wire.messages import leave
 from tests.wire.storage.small_disk import SmallDisk
 from tools.testbed import Node, WireError, check, elapse, equal, until
@@ -89,10 +90,8 @@ def fill_up(broker, queue, retained, transient):
         for writer in (queue, retained):
             if refusals[writer] is not None:
                 continue
-            begun = time.monotonic()
-            reason = writer.write()
-            took = time.monotonic() - begun
-            check(took < 9, f"{took:.1f} s for an answer")
+            with bounds.within(9, "an answer while the disk fills"):
+                reason = writer.write()
             if reason not in (0, 0x10):
                 check(reason in (None, 0x97, 0x83), f"reason {reason}")
                 refusals[writer] = reason if reason is not None else "silence"
@@ -133,7 +132,8 @@ def retain_until_the_end(client, writer, disk_bytes):
 
 def others_go_on(client):
     client.send(publish("transient", "x", version=4), PINGREQ)
-    got = sorted([client.receive(2), client.receive(2)])
+    with bounds.within(2, "a round trip of a transient client"):
+        got = sorted([client.receive(), client.receive()])
     equal(got, sorted([publish("transient", "x", version=4), PINGRESP]))
 
 
@@ -181,6 +181,7 @@ def full_disk(size, filler, reserve, pattern):
 
 @slow
 @OWN
+@measured
 def test_full_with_reserve():
     """Refused in good time with 0x97, and the log says why."""
     full_disk("160m", 48 * MB, 64 * MB, "less than node.disk_reserve_bytes")
@@ -188,6 +189,7 @@ def test_full_with_reserve():
 
 @slow
 @OWN
+@measured
 def test_full_without_reserve():
     """The write itself fails: nothing is acknowledged until it works again."""
     full_disk("160m", 96 * MB, 0, "cannot write")
@@ -196,6 +198,7 @@ def test_full_without_reserve():
 @slow
 @OWN
 @memory(384)
+@measured
 def test_queue_makes_room():
     """Below the reserve a client can still take its messages, and a retained one be cleared."""
     with SmallDisk("240m", 16 * MB) as disk:
@@ -222,6 +225,7 @@ def test_queue_makes_room():
 @slow
 @OWN
 @memory(384)
+@measured
 def test_stop_while_full():
     """SIGTERM ends a node whose disk is full, in time, and what was acknowledged is there."""
     with SmallDisk("160m", 96 * MB) as disk:

@@ -2,10 +2,11 @@
 import os
 import sys
 
-from tests.wire.harness import MB, OWN, Skip, main, memory, sanitized
+from tests.wire import bounds
+from tests.wire.harness import MB, OWN, main, measured, memory
 from tests.wire.messages import KEPT
 from tests.wire.sessions.helpers import away
-from tools.testbed import Node, check, equal, until
+from tools.testbed import Node, check, equal
 from tools.testbed.packets import publish
 
 
@@ -30,14 +31,13 @@ def test_one_message_of_any_size_that_is_configured():
 
 @OWN
 @memory(400)
+@measured
 def test_its_memory_goes_back_to_the_system():
-    if sanitized():
-        raise Skip("a sanitizer keeps freed memory")
     with Node(env={"mqtt.max_packet_size": 41 * MB}) as broker:
         publisher, before = broker.client("publisher", 5), broker.memory()
         publisher.send(publish("nobody", bytes(40 * MB), 1, 1, 5))
         equal(publisher.next(30).reason, 0x10)
-        until(lambda: broker.memory() < before + 20 * MB, "it is freed", 30)
+        bounds.memory_returns(lambda: broker.memory() - before, 20 * MB, "memory that stays", 30)
 
 
 if __name__ == "__main__":

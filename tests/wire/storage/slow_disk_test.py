@@ -5,7 +5,8 @@ import statistics
 import sys
 import time
 
-from tests.wire.harness import OWN, folder, main, preloaded, slow, time_factor
+from tests.wire import bounds
+from tests.wire.harness import OWN, folder, main, measured, preloaded, slow
 from tests.wire.messages import leave
 from tools.testbed import Node, check, until
 from tools.testbed.packets import connect, subscribe
@@ -45,12 +46,11 @@ def subscribed(broker):
 
 
 @OWN
+@measured
 def test_clean_sessions_do_not_wait_for_the_disk():
     with folder() as place, slow_node(place) as broker:
         for what in (connected, subscribed):
-            took = median_of(broker, what)
-            print(f"{what.__name__} in {1000 * took:.2f} ms at the median")
-            check(took < FAST_S * time_factor(), f"{what.__name__}: {1000 * took:.1f} ms")
+            bounds.seconds(median_of(broker, what), FAST_S, f"{what.__name__}, at the median")
         kept = median_of(broker, lambda one: connected(one, clean=False), 1)
         check(kept > SYNC_S, f"a persistent session is on the disk after {1000 * kept:.1f} ms")
 

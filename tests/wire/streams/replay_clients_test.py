@@ -6,7 +6,7 @@ import os
 
 from tests.docs.page import blocks
 from tests.wire.clients.stock import BUILT, SOURCES, installed, modules_of_apt, modules_of_npm
-from tests.wire.harness import OWN, have, main, slow
+from tests.wire.harness import OWN, from_registries, have, main, slow
 from tests.wire.messages import numbers, store
 from tests.wire.tenants.helpers import Lasting
 from tools.testbed import LONG, Server, check, ctl, equal, until
@@ -56,6 +56,7 @@ def test_paho_of_apt():
 
 
 @OWN
+@from_registries
 def test_paho_of_pypi():
     paho(installed(BUILT, "python", "bin", "python"))
 
@@ -67,11 +68,13 @@ def test_mqtt_js_of_apt():
 
 
 @OWN
+@from_registries
 def test_mqtt_js_of_npm():
     mqtt_js(modules_of_npm())
 
 
 @OWN
+@from_registries
 def test_node_red():
     session = json.dumps({"clientid": "chart", "cleansession": False, "sessionExpiry": 3600})
     reads_on(lambda port: [have("node"), os.path.join(SOURCES, "node_red.js"), port, "60", FILTER,

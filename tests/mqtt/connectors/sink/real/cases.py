@@ -5,7 +5,7 @@ import signal
 import tempfile
 
 from tests.mqtt.connectors.sink.real.targets import PASSWORD, output
-from tests.wire.harness import MB, Bystander, slack
+from tests.wire.harness import MB, Bystander
 from tools.testbed import Node, NodeConfig, check, ctl, elapse, equal, until
 from tools.testbed.packets import publish
 
@@ -130,7 +130,7 @@ def hanging(target, megabytes):
             check(0.95 * fit < taken < fit + 128, f"{taken} were taken")
             # Any queue takes up to 360 MB while it fills at full speed
             # (docs/reference/benchmarks.md).
-            check(growth < slack(450 * MB), f"memory has grown by {growth}")
+            check(growth < 450 * MB, f"memory has grown by {growth}")
             node.change(max_bytes=megabytes * MB)  # a reload does not wait for the target
             if megabytes > 100:  # too much to read back
                 return growth
