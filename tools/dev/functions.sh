@@ -151,7 +151,7 @@ simulate() {
 }
 
 # only_tests DIR MESON_TEST_OPTION...: builds what the tests need, and runs them. Prints progress;
-# the last line is the count.
+# the last line is the count. With count_option=--all, a skip fails.
 only_tests() {
   local dir=$1 status=0
   shift
@@ -161,6 +161,7 @@ only_tests() {
   MESON_TESTTHREADS=${MESON_TESTTHREADS:-$((${TESTS_PER_CORE:-3} * parallel))} \
     BOOST_TEST_REPORT_LEVEL=short meson test -C "$dir" --print-errorlogs --timeout-multiplier 3 \
     --wrapper "'$PWD/tools/timed'" "$@" || status=$?
-  python3 tools/count_tests.py "$dir/meson-logs/testlog-timed.json" || status=1
+  python3 tools/count_tests.py "$dir/meson-logs/testlog-timed.json" ${count_option:+"$count_option"} ||
+    status=1
   return $status
 }

@@ -1,23 +1,30 @@
 # shellcheck shell=bash
 # Commands of ./dev: stock clients from the registries of their languages.
 
-# A client whose toolchain is missing is left out.
+# The cases of a client whose toolchain is missing fail; the others still run.
 #: ./dev clients [PROGRAM] [WORD]  builds stock clients for the tests, from their registries, and
-#:                     runs Homie4, Moleculer, SDKs of clouds, and Node-RED, FastStream, MQTT.js and
-#:                     Paho as workers of a queue, and five clients with pre-shared keys; WORD
-#:                     selects cases by name, as in ./dev clients homie
+#:                     runs them, Homie4, Moleculer, SDKs of clouds, and Node-RED, FastStream,
+#:                     MQTT.js and Paho as workers of a queue, and five clients with pre-shared
+#:                     keys; WORD selects cases by name, as in ./dev clients homie
 cmd_clients() {
-  local to=$PWD/build-clients files file
+  local to=$PWD/build-clients files file failed=()
   need_node
   if [ ! -f "${1:-}" ]; then
     build_node
     set -- build/skald "$@"
   fi
   files=$(grep -l "^def test_\w*${2:-}" \
-    tests/wire/clients/{applications,clouds,guide,psk_clients,workers}_test.py \
+    tests/wire/clients/{applications_test,browser_test,clouds_test,guide_test}.py \
+    tests/wire/clients/{psk_clients_test,stock_test,transports_test,workers_test}.py \
     tests/wire/streams/replay_clients_test.py) || fail "no case has $2 in its name"
   mkdir -p "$to"
-  [ -n "${2:-}" ] || stock_clients
+  need @clients
+  [[ $files != *stock_test* && $files != *transports_test* ]] || stock_clients
+  if [[ $files == *browser_test* ]]; then
+    need chromium
+    npm_clients browser browser
+    cp "$to/browser/node_modules/mqtt/dist/mqtt.min.js" "$to/mqtt.js"
+  fi
   if [[ $files == *applications_test* ]]; then
     need mosquitto mosquitto-clients
     pip_clients applications homie
@@ -43,8 +50,9 @@ cmd_clients() {
   fi
   ls "$to"
   for file in ${files//.py/}; do
-    python3 -m "${file//\//.}" "$@"
+    SKALD_ALL_CLIENTS=1 python3 -m "${file//\//.}" "$@" || failed+=("$file")
   done
+  [ ${#failed[@]} = 0 ] || fail "cases have failed in ${failed[*]}"
 }
 
 #: ./dev api-client    generated clients and schemathesis try every operation of the HTTP API
@@ -53,7 +61,7 @@ cmd_api_client() {
   build_node
   pip_clients openapi openapi
   npm_clients openapi openapi-ts
-  python3 -m tests.wire.admin.openapi_test build/skald "$@"
+  SKALD_ALL_CLIENTS=1 python3 -m tests.wire.admin.openapi_test build/skald "$@"
 }
 
 # npm_clients FOLDER NAME: the packages of tests/wire/clients/FOLDER, in build-clients/NAME.
@@ -69,7 +77,7 @@ pip_clients() {
   "build-clients/$2/bin/pip" install -q -r "tests/wire/clients/$1/requirements.txt"
 }
 
-# The clients of wire-stock, wire-transports and wire-browser.
+# The clients of stock_test.py and transports_test.py.
 stock_clients() {
   local from=$PWD/tests/wire/clients to=$PWD/build-clients
   if command -v go >/dev/null; then (cd "$from/go" && go build -o "$to/go" .); fi
@@ -82,6 +90,4 @@ stock_clients() {
     (cd "$from/java" && mvn -q -B dependency:copy-dependencies -DoutputDirectory="$to/java" &&
       javac --release 25 -cp "$to/java/*" -d "$to/java" ./*.java)
   fi
-  npm_clients browser browser
-  cp "$to/browser/node_modules/mqtt/dist/mqtt.min.js" "$to/mqtt.js"
 }
