@@ -1,6 +1,6 @@
 """Generates the manual page or the bash completion from the program's own help.
 
-    python3 tools/deb/manual.py page|completion PROGRAM
+    python3 tools/install/manual.py page|completion PROGRAM
 """
 import re
 import subprocess

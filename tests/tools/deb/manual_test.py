@@ -6,7 +6,7 @@ import sys
 
 from tests.tools.deb.manual_checks import check_completion, check_page
 from tests.wire.harness import brokers, main, slow
-from tools.deb import manual
+from tools.install import manual
 from tools.testbed import ROOT, Node, check
 
 
