@@ -18,16 +18,16 @@ if get_option('fail_points')
 endif
 # One unit for each core that shells drive, so that an edit of a core rebuilds only its own shells.
 shell_units = {
-  'runtime': [[], fail_point_sources + files(
+  'runtime': [hot_unit, fail_point_sources + files(
     'client/client_stream.cc', 'client/lookup.cc', 'http/client.cc', 'loop/actor_stats.cc',
     'loop/envelope.cc', 'loop/light_actor.cc', 'loop/loop.cc', 'loop/remote_jobs.cc',
     'loop/ticker.cc', 'process/allocator.cc', 'process/background.cc', 'process/clock.cc',
     'process/descriptors.cc',
     'process/event_log.cc', 'process/log_file.cc', 'process/log_value.cc', 'process/logging.cc')],
-  'broker_shells': [[], files(
+  'broker_shells': [hot_unit, files(
     'broker/acceptor.cc', 'broker/connection_actor.cc', 'broker/connection_log.cc',
     'broker/loop_actor.cc', 'broker/route_keeper_actor.cc')],
-  'store_shells': [[], files(
+  'store_shells': [hot_unit, files(
     'store/flush_barrier.cc', 'store/log_writer.cc', 'store/open_stores.cc',
     'store/replica_actor.cc', 'store/store_actor.cc', 'store/store_setup.cc')],
   'cluster_shells': [warm_unit, files(
@@ -53,9 +53,9 @@ shell_units = {
 }
 shell_libs = []
 foreach name, unit : shell_units
-  shell_libs += static_library('skald_' + name, unit[1], override_options: unit[0],
+  shell_libs += static_library('skald_' + name, unit[1],
     include_directories: root, implicit_include_directories: false,
-    cpp_args: ['-DCAF_ENABLE_TYPE_ID_CHECKS', large_unit], dependencies: actors_dependencies)
+    cpp_args: '-DCAF_ENABLE_TYPE_ID_CHECKS', dependencies: [unit[0], actors_dependencies])
 endforeach
 subdir('rpc')
 subdir('sql')

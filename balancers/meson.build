@@ -6,7 +6,7 @@ balancers_sources = files('balancer.cc', 'cluster/cluster.cc', 'cluster/controls
   'range_bootstrap.cc', 'range_leader.cc', 'range_split.cc', 'redundant_epoch_removal.cc',
   'replica_cnt.cc', 'settings.cc', 'unreachable_replica_removal.cc', 'view.cc', 'rebalance.cc')
 balancers_dependencies = [config, range, host, landscape, cluster_wire, gossip]
-balancers_lib = static_library('skald_balancers', balancers_sources, override_options: warm_unit,
+balancers_lib = static_library('skald_balancers', balancers_sources,
   include_directories: root, implicit_include_directories: false,
-  dependencies: balancers_dependencies)
+  dependencies: [warm_unit, balancers_dependencies])
 balancers = declare_dependency(link_with: balancers_lib, dependencies: balancers_dependencies)

@@ -17,10 +17,9 @@ config_lib = static_library('skald_config',
         'mosquitto/bridge.cc', 'mosquitto/broker.cc', 'mosquitto/go_auth.cc',
         'mosquitto/file.cc', 'mosquitto/listener.cc', 'mosquitto/logins.cc', 'mosquitto/options.cc',
         'mosquitto/plugin.cc', 'mosquitto/result.cc', 'mosquitto/translate.cc', 'sinks.cc'),
-  override_options: cold_unit,
   include_directories: root, implicit_include_directories: false,
-  dependencies: [base, dependency('libcurl'), dependency('libpq')])
+  dependencies: [cold_unit, base, dependency('libcurl'), dependency('libpq')])
 # A loop may count a symptom for each message, so this is optimised for speed.
 symptoms_lib = static_library('skald_symptoms', 'problems/symptoms.cc', link_with: config_lib,
-  include_directories: root, implicit_include_directories: false)
+  include_directories: root, implicit_include_directories: false, dependencies: hot_unit)
 config = declare_dependency(link_with: [config_lib, symptoms_lib], dependencies: [base])

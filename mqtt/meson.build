@@ -1,13 +1,10 @@
-absl_map = dependency('absl_flat_hash_map')
-absl_btree = dependency('absl_btree')
-
 subdir('protocol/codec')
 subdir('protocol/topic')
 subdir('access/tenant')
 
 publication_lib = static_library('skald_publication',
   files('protocol/publication.cc', 'protocol/publication_codec.cc', 'state/tombstones.cc'),
-  include_directories: root, dependencies: [codec])
+  include_directories: root, dependencies: [hot_unit, codec])
 publication = declare_dependency(link_with: publication_lib, dependencies: [codec, budget])
 
 subdir('state/queue')

@@ -1,27 +1,12 @@
 # Tests in Python import the packages tests and tools, which are at the root of the tree.
-# By its own name, not meson's idea of Python: they need nothing but the standard library.
-# `python3` may be a slow wrapper, such as pyenv's, so it is asked for the real interpreter.
-python = find_program(run_command(find_program('python3'), '-c',
-  'import sys; print(sys.executable)', check: true).stdout().strip())
 # The bytecode is cached in the build directory. Otherwise each test compiles its imports again.
 python_env = {'PYTHONPATH': meson.project_source_root(), 'PYTHONDONTWRITEBYTECODE': '',
               'PYTHONPYCACHEPREFIX': meson.project_build_root() / 'pycache'}
 
-boost_args = ['-DBOOST_TEST_DYN_LINK']
-# With Boost 1.74, GCC 16 warns of a conversion inside each BOOST_TEST whose message has a <<.
-if not cpp.compiles('#include <boost/test/unit_test.hpp>\nvoid f() { BOOST_TEST(true, "a" << 1); }',
-    args: [standard, '-Werror=conversion', '-fsyntax-only'])
-  boost_args += '-Wno-conversion'
-endif
-boost = declare_dependency(dependencies: dependency('boost', modules: ['unit_test_framework']),
-  compile_args: boost_args)
 test_main = declare_dependency(dependencies: [allocator, boost],
   link_with: static_library('test_main', 'main.cc', dependencies: boost))
-# Optimising test cases takes longer than running them, unless they run a model with many seeds.
-# But -O0 would also slow the code under test: of each template, the linker keeps the cases' copy.
-boost_test = declare_dependency(dependencies: test_main, compile_args: '-Og')
-boost_test_optimised = declare_dependency(dependencies: test_main, compile_args: '-O1')
-test_library = {'override_options': warm_unit, 'cpp_args': large_unit}
+boost_test = declare_dependency(dependencies: [unit_of['cases'], test_main])
+boost_test_optimised = declare_dependency(dependencies: [unit_of['models'], test_main])
 
 # For tests that compute for long. They start first, so that they do not end last.
 long = {'priority': 2}
@@ -32,6 +17,8 @@ alone = {'is_parallel': false, 'priority': -1, 'suite': 'slow'}
 # A folder comes after those whose test libraries it uses. The cases of a small folder join the
 # program of another, because each program compiles Boost.Test's headers again.
 subdir('tools/house')
+subdir('tools/dev')
+subdir('tools/install')
 subdir('tools/runner')
 subdir('conformance')
 subdir('config/base')

@@ -18,5 +18,5 @@ page_files = custom_target('page_files', output: 'page_files.cc',
           'page/search.js', site_js, chart_js],
   command: [find_program('python3'), '@INPUT0@', '@OUTPUT@', '@INPUT@'])
 page_lib = static_library('skald_page', files('page.cc'), page_files,
-  include_directories: root, implicit_include_directories: false, override_options: cold_unit)
+  include_directories: root, implicit_include_directories: false, dependencies: cold_unit)
 page = declare_dependency(link_with: page_lib)

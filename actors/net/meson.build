@@ -9,6 +9,6 @@ net_lib = static_library('skald_net',
         'transport.cc', 'websocket_client.cc', 'websocket_layer.cc'),
   log_sources,
   include_directories: root, implicit_include_directories: false,
-  dependencies: [config, websocket, openssl, wslay, spdlog, libevent])
+  dependencies: [hot_unit, config, websocket, openssl, wslay, spdlog, libevent])
 net = declare_dependency(link_with: net_lib,
   dependencies: [config, websocket, openssl, wslay, spdlog, libevent])

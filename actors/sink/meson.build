@@ -3,5 +3,5 @@ sinks_lib = static_library('skald_sinks',
         'sinks.cc', 'target.cc'),
   include_directories: root, implicit_include_directories: false,
   link_with: sql_lib,
-  dependencies: [config, sink, inbox, admin, curl, net, threads, dependency('libcrypto'),
+  dependencies: [hot_unit, config, sink, inbox, admin, curl, net, threads, dependency('libcrypto'),
                  dependency('libpq'), dependency('rdkafka')])

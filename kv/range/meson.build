@@ -6,11 +6,11 @@ range_sources = files('applier.cc', 'backup_file.cc', 'command.cc', 'descriptor.
   'snapshot_receiver.cc',
   'snapshot_sender.cc', 'store_host.cc', 'tombstone.cc')
 range_lib = static_library('skald_range', range_sources, include_directories: root,
-  dependencies: [base, raft, store])
+  dependencies: [hot_unit, base, raft, store])
 range = declare_dependency(link_with: range_lib, dependencies: [base, raft, store])
 # The same with guards that a test can switch off (config/base/guard.h).
 range_sabotage_lib = static_library('skald_range_sabotage', range_sources,
-  include_directories: root, dependencies: [base, raft_sabotage, store],
+  include_directories: root, dependencies: [hot_unit, base, raft_sabotage, store],
   cpp_args: '-DSKALD_SABOTAGE', build_by_default: false)
 range_sabotage = declare_dependency(link_with: range_sabotage_lib,
   dependencies: [base, raft_sabotage, store], compile_args: '-DSKALD_SABOTAGE')

@@ -11,5 +11,5 @@ store_lib = static_library('skald_store',
         'memory_engine.cc', 'memory_log_store.cc', 'overlay_file_system.cc', 'record_log.cc',
         'open_files.cc', 'replayable.cc', 'write_cache.cc', 'write_failure.cc'),
   include_directories: root,
-  dependencies: [absl_hash, base, leveldb, dependency('snappy'), threads])
+  dependencies: [hot_unit, absl_map, base, leveldb, dependency('snappy'), threads])
 store = declare_dependency(link_with: store_lib, dependencies: [base])

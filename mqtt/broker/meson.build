@@ -39,11 +39,13 @@ broker_sources = files('sessions/attachments.cc', 'broker.cc', 'connections/conn
   'assembly/loop_report.cc',
   'publishing/publisher_properties.cc', 'subscriptions/operator_changes.cc')
 broker_lib = static_library('skald_broker', broker_sources,
-  include_directories: root, implicit_include_directories: false, dependencies: broker_dependencies)
+  include_directories: root, implicit_include_directories: false,
+  dependencies: [hot_unit, broker_dependencies])
 broker = declare_dependency(link_with: broker_lib, dependencies: broker_dependencies)
 # The same with guards that a test can switch off (config/base/guard.h).
 broker_sabotage_lib = static_library('skald_broker_sabotage', broker_sources,
-  include_directories: root, implicit_include_directories: false, dependencies: broker_dependencies,
+  include_directories: root, implicit_include_directories: false,
+  dependencies: [hot_unit, broker_dependencies],
   cpp_args: '-DSKALD_SABOTAGE', build_by_default: false)
 broker_sabotage = declare_dependency(link_with: broker_sabotage_lib,
   dependencies: broker_dependencies)

@@ -17,13 +17,15 @@ test('wire-commands_under_faults', python,
   env: python_env + {'BAD_BALANCER': 'throw', 'BAD_BALANCER_LIBRARY': bad_balancer.full_path()},
   depends: bad_balancer)
 test('published_threads', executable('published_threads_test', files('published_threads_test.cc'),
-  include_directories: root, implicit_include_directories: false, dependencies: [base, threads]),
+  include_directories: root, implicit_include_directories: false,
+  dependencies: [hot_unit, base, threads]),
   suite: 'threads')
 test('retained_threads', executable('retained_threads_test', files('retained_threads_test.cc'),
-  include_directories: root, implicit_include_directories: false, dependencies: [retain, threads]),
+  include_directories: root, implicit_include_directories: false,
+  dependencies: [hot_unit, retain, threads]),
   suite: 'threads')
 test('receivers_threads', executable('receivers_threads_test', files('receivers_threads_test.cc'),
   include_directories: root, implicit_include_directories: false,
-  dependencies: [dispatch, session_testing, threads]), suite: 'threads')
+  dependencies: [hot_unit, dispatch, session_testing, threads]), suite: 'threads')
 test('last_lines', executable('last_lines_test', files('last_lines_test.cc'),
-  include_directories: root, implicit_include_directories: false, dependencies: [actors]))
+  include_directories: root, implicit_include_directories: false, dependencies: [hot_unit, actors]))

@@ -4,12 +4,11 @@ history_checker_lib = static_library('history_checker',
         'checker/registers.cc', 'checker/report.cc', 'checker/retained.cc',
         'checker/sessions.cc', 'checker/shared.cc', 'checker/wills.cc', 'checker/presence.cc',
         'checker/room.cc', 'checker/retained_first.cc', 'checker/last_values.cc'),
-  include_directories: root, dependencies: [base, linearizable],
-  kwargs: test_library)
+  include_directories: root, dependencies: [warm_unit, base, linearizable])
 history_checker = declare_dependency(link_with: history_checker_lib, dependencies: [base])
 
 # The program that all fault tests end with: tests/chaos/checker <history>...
-checker_exe = executable('checker', 'checker/main.cc', dependencies: [history_checker])
+checker_exe = executable('checker', 'checker/main.cc', dependencies: [hot_unit, history_checker])
 
 test('chaos', executable('chaos_test',
   'checker_bad_cases.cc', 'checker_good_cases.cc', 'checker_session_cases.cc',

@@ -36,11 +36,11 @@ if get_option('fuzz')
   fuzz_targets = []
   foreach name, sources : fuzz_sources
     fuzz_targets += executable('fuzz_' + name, sources, include_directories: root,
-      implicit_include_directories: false, dependencies: fuzz_dependencies[name],
+      implicit_include_directories: false, dependencies: [hot_unit, fuzz_dependencies[name]],
       link_args: '-fsanitize=fuzzer')
   endforeach
   seeds = executable('fuzz_seeds', files('seeds.cc'), include_directories: root,
-    implicit_include_directories: false, dependencies: [codec_testing, dist, inbox])
+    implicit_include_directories: false, dependencies: [hot_unit, codec_testing, dist, inbox])
   fuzz_targets += custom_target('seeds', output: 'seeds', command: [seeds, '@OUTPUT@'])
   alias_target('fuzz', fuzz_targets)
 endif

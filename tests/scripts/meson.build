@@ -3,9 +3,9 @@ script_runner = executable('script',
   files('runner/case.cc', 'runner/client.cc', 'runner/filters.cc', 'runner/main.cc',
     'runner/nodes.cc', 'runner/operators.cc', 'runner/packet_text.cc', 'runner/script_file.cc',
     'runner/plan_check.cc', 'runner/words.cc'),
-  include_directories: root, implicit_include_directories: false, cpp_args: large_unit,
-  link_whole: hot_units, link_with: sim_lib, override_options: cold_unit,
-  dependencies: [allocator, commands, actors, sim_dependencies, dependency('sqlite3')])
+  include_directories: root, implicit_include_directories: false,
+  link_whole: hot_units, link_with: sim_lib,
+  dependencies: [cold_unit, allocator, commands, actors, sim_dependencies, dependency('sqlite3')])
 foreach folder : ['access', 'api', 'cluster', 'devices', 'operators', 'problems', 'protocol',
                   'queues', 'retained', 'sessions', 'setup', 'streams', 'tenants']
   place = meson.current_source_dir() / folder

@@ -29,16 +29,13 @@ case_sources = files('cases/broker_cases.cc', 'cases/cluster_cases.cc',
 sim_dependencies = [admin, range, route, landscape, kv_wire, broker, services, balancers, lifecycle,
   problems, session_testing, history_checker, linearizable]
 sim_mqtt_lib = static_library('sim_mqtt', sim_mqtt_sources, include_directories: root,
-  cpp_args: large_unit, dependencies: sim_dependencies,
-  override_options: warm_unit)
+  dependencies: [warm_unit, sim_dependencies])
 sim_worlds_lib = static_library('sim_worlds', sim_world_sources, include_directories: root,
-  cpp_args: large_unit, link_with: sim_mqtt_lib, dependencies: sim_dependencies,
-  override_options: warm_unit)
+  link_with: sim_mqtt_lib, dependencies: [warm_unit, sim_dependencies])
 sim_lib = static_library('sim', sim_sources, include_directories: root,
-  link_with: [sim_worlds_lib, sim_mqtt_lib], dependencies: sim_dependencies,
-  kwargs: test_library)
+  link_with: [sim_worlds_lib, sim_mqtt_lib], dependencies: [warm_unit, sim_dependencies])
 sim = executable('sim', files('main.cc'), include_directories: root, link_with: sim_lib,
-  dependencies: [allocator, sim_dependencies])
+  dependencies: [hot_unit, allocator, sim_dependencies])
 test('sim cases', executable('sim_cases', files('cases/cases_test.cc'), case_sources,
   include_directories: root, link_with: sim_lib,
   dependencies: [sim_dependencies, boost_test_optimised]), timeout: 300, kwargs: long)
@@ -47,14 +44,15 @@ test('sim cases', executable('sim_cases', files('cases/cases_test.cc'), case_sou
 sabotage_dependencies = [range_sabotage, tenant_sabotage, retain_sabotage, broker_sabotage,
   services_sabotage, kv_wire, cluster_wire, admin, problems, session_testing, history_checker,
   linearizable]
-sabotage_cases = static_library('sabotage_cases', case_sources, cpp_args: '-O1',
-  dependencies: sabotage_dependencies, build_by_default: false)
+sabotage_cases = static_library('sabotage_cases', case_sources,
+  dependencies: [warm_unit, sabotage_dependencies], build_by_default: false)
 sabotage = executable('sabotage',
   files('sabotage.cc', '../../mqtt/broker/wire/delivery_channel.cc'),
   queue_sources, stream_sources, inbox_sources, sim_sources, sim_mqtt_sources, route_sources,
   sim_world_sources,
   raft_script_sources, budget_sources, balancers_sources, gossip_sources, lifecycle_sources,
-  include_directories: root, link_whole: sabotage_cases, dependencies: sabotage_dependencies,
+  include_directories: root, link_whole: sabotage_cases,
+  dependencies: [hot_unit, sabotage_dependencies],
   cpp_args: '-DSKALD_GOLDEN_DIR="' + raft_golden_dir + '"', build_by_default: false)
 
 # The world, its first seed, and the number of seeds.

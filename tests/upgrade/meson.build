@@ -1,7 +1,7 @@
 # The linker takes kRelease from this source, and so leaves the library's object file out.
 skald_trial = executable('skald-trial', 'trial_release.cc', '../../tools/skald/main.cc',
   include_directories: root, dependencies: [commands, actors])
-dump = executable('dump', 'dump.cc', include_directories: root, dependencies: range)
+dump = executable('dump', 'dump.cc', include_directories: root, dependencies: [hot_unit, range])
 test('wire-levels', python, env: python_env, args: [files('levels_test.py'), skald_program],
   depends: [skald_trial, dump, fork_server], suite: 'wire', timeout: 600)
 foreach name : ['pinned', 'rolling']

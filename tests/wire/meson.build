@@ -73,7 +73,7 @@ test('wire-slow_disk', python, env: python_env,
 test('wire-healing', python, env: python_env, suite: 'wire', timeout: 600, priority: 1,
   args: [files('storage/healing_test.py'), skald_program], depends: [slow_disk, fork_server])
 spoil_log = executable('spoil_log', 'storage/spoil_log.cc', include_directories: root,
-  dependencies: range)
+  dependencies: [hot_unit, range])
 test('wire-halted_range', python, env: python_env, suite: 'wire', timeout: 120,
   args: [files('storage/halted_range_test.py'), skald_program], depends: [spoil_log, fork_server])
 test('wire-problems', python, env: python_env, suite: 'wire', timeout: 900, priority: 1,

@@ -11,6 +11,8 @@ parallel=$((room < cores ? room : cores))
 jobs=-j${JOBS:-$parallel}
 # This way, ccache also serves a build directory that was configured before it was installed.
 PATH=/usr/lib/ccache:$PWD/build-toolchain/bin:$PATH
+# Without this, ccache keeps no unit that uses a precompiled header.
+export CCACHE_SLOPPINESS=pch_defines,time_macros
 
 say() { printf '== %s\n' "$*"; }
 

@@ -12,5 +12,4 @@ commands_dependencies = [spdlog, auth, mosquitto, sink, restore, salvage, config
   dependency('libedit'), dependency('sqlite3'), dependency('libcurl'), jansson, crypto]
 commands = declare_dependency(dependencies: commands_dependencies,
   link_whole: static_library('skald_commands', commands_sources, include_directories: root,
-    implicit_include_directories: false, dependencies: commands_dependencies,
-    cpp_args: large_unit, override_options: cold_unit))
+    implicit_include_directories: false, dependencies: [cold_unit, commands_dependencies]))

@@ -17,7 +17,7 @@ auth_lib = static_library('skald_auth',
         'foreign_hash.cc', 'password_functions.cc', 'stored_hash.cc',
         'database_watch.cc', 'lookup.cc', 'lookup_verdict.cc', 'row_rules.cc'),
   include_directories: root, implicit_include_directories: false,
-  dependencies: [config, codec, topic, absl_hash, absl_map, argon2, crypto, gsasl, jansson,
+  dependencies: [hot_unit, config, codec, topic, absl_map, argon2, crypto, gsasl, jansson,
     rhonabwy, records, xcrypt, budget])
 auth = declare_dependency(link_with: auth_lib, 
-  dependencies: [config, codec, topic, absl_map, absl_hash, records, budget])
+  dependencies: [config, codec, topic, absl_map, records, budget])

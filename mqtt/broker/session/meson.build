@@ -4,6 +4,6 @@ session_lib = static_library('skald_session',
         'feeding.cc', 'mounting.cc', 'send_queue.cc',
         'session.cc', 'stored.cc', 'stored_flow.cc', 'stuck_messages.cc', 'traced.cc'),
   include_directories: root, implicit_include_directories: false,
-  dependencies: [config, codec, publication, topic, trace, absl_map, absl_btree])
+  dependencies: [hot_unit, config, codec, publication, topic, trace, absl_map, absl_btree])
 session = declare_dependency(link_with: session_lib,
   dependencies: [codec, publication, topic, trace, absl_map])

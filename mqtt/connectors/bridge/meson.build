@@ -3,5 +3,5 @@ bridge_lib = static_library('skald_bridge',
         'state_guard.cc', 'subscriber.cc', 'topic_map.cc', 'pending_requests.cc',
         'local_session.cc', 'stale_ids.cc'),
   include_directories: root, implicit_include_directories: false,
-  dependencies: [publication, auth, client, topic, dependency('absl_strings')])
+  dependencies: [hot_unit, publication, auth, client, topic, dependency('absl_strings')])
 bridge = declare_dependency(link_with: bridge_lib, dependencies: [publication, auth, client, topic])

@@ -8,7 +8,7 @@ sink_lib = static_library('skald_sink',
         'births.cc', 'cbor_json.cc', 'metric_reader.cc', 'metric_rows.cc', 'protobuf_json.cc',
         'sparkplug_wire.cc', 'stored_births.cc'),
   include_directories: root, implicit_include_directories: false,
-  dependencies: [config, auth, client, publication, queue, topic, jansson, absl_map,
+  dependencies: [hot_unit, config, auth, client, publication, queue, topic, jansson, absl_map,
                  dependency('absl_time'), dependency('sqlite3', version: '>=3.40'),
                  dependency('libcbor'), dependency('protobuf'), dependency('zlib')])
 sink = declare_dependency(link_with: sink_lib, dependencies: [absl_map])

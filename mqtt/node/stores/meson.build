@@ -5,13 +5,12 @@ services_sources = files('dist_service.cc', 'inbox_peers.cc', 'inbox_replica.cc'
   'erasure_search.cc')
 services_dependencies = [config, auth, dist, inbox, retain, dispatch]
 services_lib = static_library('skald_services', services_sources, include_directories: root,
-  implicit_include_directories: false, dependencies: [host, services_dependencies],
-  cpp_args: large_unit)
+  implicit_include_directories: false, dependencies: [hot_unit, host, services_dependencies])
 services = declare_dependency(link_with: services_lib, dependencies: [host, services_dependencies])
 # The same with guards that a test can switch off (config/base/guard.h).
 services_sabotage_lib = static_library('skald_services_sabotage', services_sources,
   include_directories: root, implicit_include_directories: false,
-  dependencies: [host_sabotage, services_dependencies], cpp_args: ['-DSKALD_SABOTAGE', large_unit],
+  dependencies: [hot_unit, host_sabotage, services_dependencies], cpp_args: '-DSKALD_SABOTAGE',
   build_by_default: false)
 services_sabotage = declare_dependency(link_with: services_sabotage_lib,
   dependencies: [host_sabotage, services_dependencies])

@@ -21,9 +21,9 @@ admin_dependencies = [operations, client, setup, tenant, lifecycle, dispatch, se
   bridge, dependency('absl_strings')]
 admin_libs = []
 foreach name, unit : admin_units
-  admin_libs += static_library('skald_' + name, unit[1], override_options: unit[0],
-    include_directories: root, implicit_include_directories: false, cpp_args: large_unit,
-    dependencies: admin_dependencies)
+  admin_libs += static_library('skald_' + name, unit[1],
+    include_directories: root, implicit_include_directories: false,
+    dependencies: [unit[0], admin_dependencies])
 endforeach
 # Whoever uses it also links `broker` and `services`, with or without guards.
 admin = declare_dependency(link_with: admin_libs, dependencies: admin_dependencies)

@@ -5,5 +5,5 @@ api_lib = static_library('skald_api', field_comments,
   files('arguments.cc', 'api_handler.cc', 'cross_origin.cc', 'openapi.cc', 'token_hash.cc',
         'turns.cc'),
   include_directories: root, implicit_include_directories: false,
-  dependencies: [config, operations, jansson, crypto], override_options: cold_unit)
+  dependencies: [cold_unit, config, operations, jansson, crypto])
 api = declare_dependency(link_with: api_lib, dependencies: [operations])

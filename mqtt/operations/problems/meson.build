@@ -3,6 +3,5 @@ problems = declare_dependency(dependencies: [config, auth],
     files('device_certificates.cc', 'ends.cc', 'fleets.cc', 'mutes.cc', 'node_symptoms.cc',
       'problem.cc', 'refutations.cc', 'tracker.cc', 'watch.cc'),
     journal_sources,
-    override_options: warm_unit,
     include_directories: root, implicit_include_directories: false,
-    dependencies: [config, auth, publication]))
+    dependencies: [warm_unit, config, auth, publication]))

@@ -1,4 +1,3 @@
 restore = declare_dependency(dependencies: [broker, store, lifecycle],
   link_with: static_library('skald_restore', 'restore.cc', include_directories: root,
-    implicit_include_directories: false, dependencies: [broker, store, lifecycle],
-    cpp_args: large_unit, override_options: cold_unit))
+    implicit_include_directories: false, dependencies: [cold_unit, broker, store, lifecycle]))

@@ -6,6 +6,6 @@ inbox_sources = files('arrival.cc', 'attach.cc', 'client.cc', 'codec.cc', 'deadl
   'cleanup.cc', 'positions.cc', 'direct.cc', 'receipt_table.cc')
 inbox_lib = static_library('skald_inbox', inbox_sources,
   include_directories: root, implicit_include_directories: false,
-  dependencies: [publication, stream, route, absl_btree, absl_map])
+  dependencies: [hot_unit, publication, stream, route, absl_btree, absl_map])
 inbox = declare_dependency(link_with: inbox_lib,
   dependencies: [publication, stream, route, absl_btree, absl_map])

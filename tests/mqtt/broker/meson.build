@@ -1,7 +1,6 @@
 # What the unit tests and the fuzz target share.
 broker_testing_lib = static_library('broker_testing', files('byte_script.cc'),
-  include_directories: root, dependencies: sim_dependencies, link_with: sim_lib,
-  kwargs: test_library)
+  include_directories: root, dependencies: [warm_unit, sim_dependencies], link_with: sim_lib)
 broker_testing = declare_dependency(link_with: broker_testing_lib, dependencies: sim_dependencies)
 
 test('broker', executable('broker_test', files('acks_test.cc', 'admission_test.cc',

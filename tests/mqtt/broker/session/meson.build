@@ -1,8 +1,7 @@
 # Code that the unit tests, the dispatch tests and the fuzz target share.
 session_testing_lib = static_library('session_testing', files('peer.cc', 'stored_world.cc'),
   include_directories: root, implicit_include_directories: false,
-  dependencies: [session, codec_testing],
-  kwargs: test_library)
+  dependencies: [warm_unit, session, codec_testing])
 session_testing = declare_dependency(link_with: session_testing_lib,
   dependencies: [session, codec_testing])
 

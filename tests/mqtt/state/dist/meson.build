@@ -6,5 +6,5 @@ dist_test = executable('dist_test',
 test('dist', dist_test)
 
 route_bench = executable('route_bench', files('route_bench.cc'), build_by_default: false,
-  include_directories: root, implicit_include_directories: false, dependencies: [dist])
+  include_directories: root, implicit_include_directories: false, dependencies: [hot_unit, dist])
 benchmark('routes', route_bench)

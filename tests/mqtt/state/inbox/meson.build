@@ -6,5 +6,6 @@ inbox_test = executable('inbox_test',
     'positions_test.cc', 'receipts_test.cc', 'unknown_tenant_test.cc'),
   include_directories: root, dependencies: [inbox, boost_test_optimised])
 test('inbox', inbox_test, timeout: 120)
-executable('inbox_bench', files('bench.cc'), include_directories: root, dependencies: [inbox],
+executable('inbox_bench', files('bench.cc'), include_directories: root,
+  dependencies: [hot_unit, inbox],
   build_by_default: false)
