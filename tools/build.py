@@ -84,8 +84,10 @@ def plan(ninja):
     """The table's seconds for each unit that the command would compile."""
     with open(TIMES, encoding="utf-8") as file:
         table = dict(line.split() for line in file if not line.startswith("#"))
-    steps = subprocess.run([*ninja, "-n"], capture_output=True, text=True, check=False).stdout
-    units = filter(None, map(unit_of, steps.splitlines()))
+    steps = subprocess.run([*ninja, "-n"], stdout=subprocess.PIPE, text=True, check=False)
+    if steps.returncode:
+        sys.exit(steps.returncode)  # ninja has said why
+    units = filter(None, map(unit_of, steps.stdout.splitlines()))
     return {unit: float(table.get(unit, UNLISTED_S)) for unit in units}
 
 

@@ -16,9 +16,11 @@ FOLDERS = ("actors/", "balancers/", "config/", "gossip/", "kv/", "mqtt/", "tools
 def sources(build):
     """(path from the root, gcov's record) for each of our files in each unit."""
     for notes in glob.glob(f"{build}/**/*.gcno", recursive=True):
-        text = subprocess.run(["gcov", "--json-format", "--stdout", notes], capture_output=True,
-                              check=True).stdout
-        for record in json.loads(text)["files"]:
+        done = subprocess.run(["gcov", "--json-format", "--stdout", notes], capture_output=True,
+                              text=True, check=False)
+        if done.returncode:
+            sys.exit(f"gcov has failed for {notes}: {done.stderr}")
+        for record in json.loads(done.stdout)["files"]:
             path = os.path.relpath(os.path.join(build, record["file"]))
             if path.startswith(FOLDERS):
                 yield path, record

@@ -36,7 +36,7 @@ def probe(port, folder, question=None):
             done = subprocess.run(question, capture_output=True, check=False)
             longest = max(longest, time.monotonic() - began)
             if done.returncode:
-                raise SystemExit(f"{question}: {done.returncode}")
+                raise SystemExit(f"{question}: {done.returncode}: {done.stderr.decode()}")
         time.sleep(max(0, began + 1 - time.monotonic()))
     with open(out, encoding="utf-8") as file:
         return json.load(file)["delivery"]["p99_us"] / 1000, longest

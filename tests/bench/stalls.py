@@ -46,7 +46,7 @@ def add_routes(node, numbers):
 def split_a_range(data):
     def ctl(*words):
         return subprocess.run([Node.program, "ctl", "--data", data, "--json", *words],
-                              capture_output=True, check=False)
+                              stdout=subprocess.PIPE, check=False)
 
     def led():
         return [one["id"] for one in json.loads(ctl("ranges").stdout)

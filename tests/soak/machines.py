@@ -107,7 +107,8 @@ class Machines(contextlib.ExitStack):
         shutil.rmtree(self.cluster.certificates)
         subprocess.run([self.program, "cert", "--dir", self.cluster.certificates, "--env", "Test",
                         *(config.name for config in self.cluster.configs)],
-                       env={**os.environ, **wrong_clock("-90d")}, capture_output=True, check=True)
+                       env={**os.environ, **wrong_clock("-90d")}, stdout=subprocess.PIPE,
+                       check=True)
 
     def write_files(self, definitions):
         entry = user("TENANT/u")

@@ -94,10 +94,10 @@ class SkaldNode(Broker):
     async def _ctl(self, *words, is_verdict=False, patience=5):
         """What it prints; None when it fails, perhaps because the node is in trouble.
         `is_verdict`: its exit code tells of the cluster, and not of a failure."""
-        process = await asyncio.create_subprocess_exec(
-            self.program, "ctl", "--data", self.data, *words,
-            stdin=asyncio.subprocess.DEVNULL, stdout=asyncio.subprocess.PIPE,
-            stderr=asyncio.subprocess.DEVNULL)
+        with open(f"{self.log_path}.ctl", "ab") as errors:  # beside the node's log
+            process = await asyncio.create_subprocess_exec(
+                self.program, "ctl", "--data", self.data, *words,
+                stdin=asyncio.subprocess.DEVNULL, stdout=asyncio.subprocess.PIPE, stderr=errors)
         try:
             out, _ = await asyncio.wait_for(process.communicate(), patience)
         except (asyncio.TimeoutError, asyncio.CancelledError) as error:

@@ -38,8 +38,8 @@ def why_not(*programs):
     for program in ("debootstrap", "unshare", *programs):
         if shutil.which(program) is None:
             return f"{program} is not installed"
-    if subprocess.run(["unshare", "--net", "--pid", "--mount", "--fork", "true"], check=False,
-                      stderr=subprocess.DEVNULL).returncode != 0:
+    if subprocess.run(["unshare", "--net", "--pid", "--mount", "--fork", "true"],
+                      check=False).returncode != 0:
         return "namespaces are not allowed here"
     return None
 

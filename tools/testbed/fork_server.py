@@ -53,7 +53,7 @@ class _Server:
         self.link, theirs = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
         with theirs:
             self.process = subprocess.Popen(
-                [program], stdin=theirs, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
+                [program], stdin=theirs, stdout=subprocess.DEVNULL,
                 cwd="/", env={**os.environ, "LD_PRELOAD": _library(program)})
         self._number(3 * PATIENCE)
 

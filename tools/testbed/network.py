@@ -71,7 +71,7 @@ def _gain_privileges():
         return  # unless setns() is refused
     maps = {"setgroups": "deny", "uid_map": f"0 {os.geteuid()} 1", "gid_map": f"0 {os.getegid()} 1"}
     # A child tries first, because a refusal halfway would leave this process without loopback.
-    subprocess.run(["unshare", "-Urn", "true"], check=True, stderr=subprocess.DEVNULL)
+    subprocess.run(["unshare", "-Urn", "true"], check=True)
     _ip()
     _call(_LIBC.unshare, CLONE_NEWUSER | CLONE_NEWNET)
     for name, text in maps.items():

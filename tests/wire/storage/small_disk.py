@@ -16,7 +16,7 @@ class SmallDisk:
         self.path = tempfile.mkdtemp(prefix="skald-disk-")
         mounted = os.geteuid() == 0 and subprocess.run(
             ["mount", "-t", "tmpfs", "-o", f"size={size}", "skald-test", self.path],
-            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, check=False).returncode == 0
+            check=False).returncode == 0
         if not mounted:
             os.rmdir(self.path)
             raise Skip("a tmpfs cannot be mounted here (that takes root)")
