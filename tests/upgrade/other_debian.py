@@ -3,7 +3,7 @@
     python3 -m tests.upgrade.other_debian FOLDER
 
 FOLDER/skald is a program that runs that build here, among its own libraries. What it needs (root,
-debootstrap) may be missing: then this says so, and there is no such program.
+debootstrap, micromamba) may be missing: then this says so, and there is no such program.
 """
 import os
 import subprocess
@@ -26,7 +26,7 @@ def main():
     program = os.path.join(folder, "skald")
     if os.path.exists(program):
         os.unlink(program)
-    if why := why_not():
+    if why := why_not("micromamba"):
         print(f"skipped, no other Debian: {why}")
         return 0
     suite = "trixie" if suite_of_this_machine() == "bookworm" else "bookworm"
@@ -34,6 +34,7 @@ def main():
     try:
         debian = Debian.kept(root, suite)
         debian.copy_source()
+        debian.install_toolchain()
     except Failed as error:
         print(error)
         return 1

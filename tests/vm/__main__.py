@@ -9,6 +9,9 @@ import tempfile
 import time
 
 from tools.deploy.image.archive import write_native_archive
+from tools.install.companions import cxx_library_of
+from tools.release.__main__ import bundle
+from tools.release.system import System
 from tools.testbed import ROOT
 from tools.testbed.debian import run, why_not
 
@@ -20,16 +23,27 @@ STEPS = {"package": package.test, "image": image.test, "control": power.control,
          "power": power.test}
 
 
-def build_package(sources, program, folder):
-    run("tools/deb/build", program, folder, cwd=sources,
+def build_package(sources, program, folder, *more):
+    run("tools/deb/build", program, folder, *more, cwd=sources,
         env=os.environ | {"DPKG_DEB_COMPRESSOR_TYPE": "none"})  # the guest unpacks it faster
+
+
+def build_new_package(program, folder):
+    """Meson installs a program only from its build folder. Any other is packed as in a release."""
+    if pathlib.Path(program).with_name("build.ninja").exists():
+        build_package(ROOT, program, folder)
+        return
+    with tempfile.TemporaryDirectory() as work:
+        system = System(cxx_library_of(program))
+        bundle(system, program, f"{work}/bundle")
+        build_package(ROOT, program, folder, system.arch, f"{work}/bundle")
 
 
 def make_disks(options):
     """The guest finds its files in /mnt, at the paths that the guides name."""
     FOLDER.mkdir(exist_ok=True)
     with tempfile.TemporaryDirectory() as files, tempfile.TemporaryDirectory() as old_sources:
-        build_package(ROOT, options.program, f"{files}/build")
+        build_new_package(options.program, f"{files}/build")
         if "package" in options.steps:
             run("sh", "-c", 'git archive "$(cat tests/upgrade/BASE)" | tar -xC "$0"', old_sources,
                 cwd=ROOT)

@@ -30,6 +30,17 @@ def cxx_library_of(program: str) -> dict[str, str]:
     return {name: loaded[name] for name in CXX_LIBRARY}
 
 
+def copy_cxx_library(files: dict[str, str], folder: str, strip: str = "strip") -> None:
+    os.makedirs(folder, exist_ok=True)
+    for name, source in files.items():
+        library = Path(folder, name)
+        library.unlink(missing_ok=True)  # a running node may have it mapped
+        subprocess.run([strip, "--strip-unneeded", "-o", library, source], check=True)
+        # Its own run path would lead out of the installation, perhaps to a folder open to all.
+        subprocess.run(["patchelf", "--force-rpath", "--set-rpath", "$ORIGIN", library], check=True)
+        library.chmod(0o644)
+
+
 def relocated(path: str, prefix: str) -> str:
     """Where a file is under `prefix` that has this `path` under /usr."""
     return path if prefix == "/usr" else prefix + path.removeprefix("/usr")
@@ -84,11 +95,7 @@ def install(program: str, root: str, prefix: str, *, with_library: bool) -> None
     place("/usr/share/doc/skald/copyright").write_text(licences)
 
     if with_library:
-        for name, source in cxx_library_of(program).items():
-            library = place(f"/usr/lib/skald/{name}")
-            library.unlink(missing_ok=True)  # a running node has it mapped
-            subprocess.run(["strip", "--strip-unneeded", "-o", library, source], check=True)
-            library.chmod(0o644)
+        copy_cxx_library(cxx_library_of(program), f"{root}{prefix}/lib/skald")
 
 
 def main() -> None:

@@ -10,9 +10,10 @@ import subprocess
 import tempfile
 
 from tools.deploy.image.archive import packages_of_image, write_archive
-from tools.release.system import System, copy, loader_of, output, version_of, write
+from tools.install.companions import CXX_LIBRARY
+from tools.release.system import GCC, System, copy, loader_of, output, version_of, write
 from tools.testbed import ROOT
-from tools.testbed.debian import Debian, why_not
+from tools.testbed.debian import TOOLCHAIN, Debian, why_not
 
 HOME = f"{ROOT}/build-release"
 FILES = f"{HOME}/files"
@@ -25,6 +26,7 @@ def build(arch, *targets):
     """Returns the build folder. Without targets it only installs the packages."""
     debian = Debian.kept(f"{HOME}/{arch}", "bookworm")
     debian.copy_source()
+    debian.install_toolchain(*(["arm64"] if arch == "arm64" else []))
     write(debian.at("/etc/skald-release"), "")
     subprocess.run(debian.dev("release-build", arch, *targets), check=True)
     return debian.at("/src/build")
@@ -36,6 +38,7 @@ def bundle(system, program, folder):
     for file in [*libraries, *system.login_plugins()]:
         name = os.path.basename(file)
         copy(file, f"{folder}/lib/{'loader' if name == loader else name}")
+    system.copy_cxx_library(f"{folder}/lib")
     system.strip(program, f"{folder}/lib/skald")
     # Unlike a RUNPATH, an RPATH also counts for the libraries of libraries.
     output("patchelf", "--set-interpreter", "/proc/self/fd/9", "--force-rpath",
@@ -47,7 +50,14 @@ def bundle(system, program, folder):
     return packages
 
 
+def system_for(arch):
+    folder = os.path.realpath(f"{HOME}/{arch}{TOOLCHAIN}/lib/{arch}")
+    return System({name: f"{folder}/{name}" for name in CXX_LIBRARY}, f"{HOME}/{arch}", arch)
+
+
 def components(system, in_bundle, in_image):
+    version = system.cxx_library[CXX_LIBRARY[0]].split("/")[-2]  # GCC names its folder so
+    yield f"{GCC}\t{version}\tgcc\t{version}\t{system.arch}\tall\n"
     for package in in_image:
         yield system.query("--show", "-f=${Package}\t${Version}\t${source:Package}\t"
                            "${source:Version}", package) + (
@@ -81,11 +91,11 @@ def main():
     parser = argparse.ArgumentParser(prog="./dev release", description=__doc__)
     for arch in ARCHITECTURES:
         parser.add_argument(f"--{arch}", metavar="PROGRAM", type=os.path.abspath,
-                            help="one that was built on Debian 12, instead of compiling")
+                            help="one that was built on Debian 12 by GCC 16, instead of compiling")
     given = vars(parser.parse_args())
-    if why := why_not():
+    if why := why_not("micromamba"):
         raise SystemExit(f"no release: {why}")
-    if System().arch != ARCHITECTURES[0]:
+    if output("dpkg", "--print-architecture") != ARCHITECTURES[0]:
         raise SystemExit(f"no release: it takes a machine with {ARCHITECTURES[0]}")
     os.umask(0o022)
     shutil.rmtree(FILES, ignore_errors=True)
@@ -93,7 +103,7 @@ def main():
     programs = {}
     for arch in ARCHITECTURES:
         folder = build(arch) if given[arch] else build(arch, "skald")
-        programs[System(f"{HOME}/{arch}", arch)] = given[arch] or f"{folder}/skald"
+        programs[system_for(arch)] = given[arch] or f"{folder}/skald"
     with tempfile.TemporaryDirectory() as work:
         release(programs, work)
     for name in sorted(os.listdir(FILES)):

@@ -5,7 +5,10 @@ import re
 import shutil
 import subprocess
 
+from tools.install.companions import CXX_LIBRARY, copy_cxx_library
 from tools.testbed import ROOT
+
+GCC = "gcc-runtime"  # the name of the C++ library among the components
 
 
 def output(*command):
@@ -37,9 +40,11 @@ def loader_of(program):
 
 
 class System:
-    """The Debian in the folder `root`, with the packages for `arch`. By default, this machine."""
+    """The Debian in the folder `root`, with the packages for `arch`. By default, this machine.
+    `cxx_library` has the compiler's files by their names; they take the place of Debian's."""
 
-    def __init__(self, root="", arch=None):
+    def __init__(self, cxx_library, root="", arch=None):
+        self.cxx_library = cxx_library
         self.root, self.arch = root, arch or output("dpkg", "--print-architecture")
         self.triplet = output("dpkg-architecture", f"-A{self.arch}", "-qDEB_TARGET_MULTIARCH")
 
@@ -49,13 +54,18 @@ class System:
     def strip(self, program, path):
         copy(program, path)
         output(f"{self.triplet}-strip", "--strip-unneeded", path)
+        output("patchelf", "--remove-rpath", path)  # it names the compiler's folder
+
+    def copy_cxx_library(self, folder):
+        copy_cxx_library(self.cxx_library, folder, f"{self.triplet}-strip")
 
     def libraries(self, *programs):
-        """The files that these programs load, with the loader."""
-        found, unread = set(), list(programs)
+        """Debian's files that these programs load, with the loader."""
+        found, unread = set(), [*programs, *self.cxx_library.values()]
         while unread:
             for name in re.findall(r"NEEDED.*\[(.*)\]", output("readelf", "-d", unread.pop())):
-                if (path := f"{self.root}/usr/lib/{self.triplet}/{name}") not in found:
+                path = f"{self.root}/usr/lib/{self.triplet}/{name}"
+                if path not in found and name not in CXX_LIBRARY:
                     found.add(path)
                     unread.append(path)
         return sorted(found)
@@ -85,3 +95,4 @@ class System:
             copy(f"{self.root}/usr/share/{path}", f"{folder}/{path}")
         shutil.copytree(f"{self.root}/usr/share/common-licenses", f"{folder}/common-licenses")
         write(f"{folder}/doc/skald/copyright", own_licence())
+        copy(f"{ROOT}/tools/install/gcc-runtime.txt", f"{folder}/doc/{GCC}/copyright")

@@ -10,6 +10,7 @@ import subprocess
 from .node import ROOT
 
 MIRROR = os.environ.get("DEBIAN_MIRROR")
+TOOLCHAIN = "/src/build-toolchain"
 APT = ["env", "DEBIAN_FRONTEND=noninteractive", "LC_ALL=C", "apt-get", "-q", "-y",
        "--no-install-recommends"]
 
@@ -103,6 +104,10 @@ class Debian:
         os.makedirs(self.at("/src"), exist_ok=True)
         run("tar", "-C", ROOT, "--null", "-T", "-", "-cf", self.at("/src.tar"), input=files)
         run("tar", "-C", self.at("/src"), "-xf", self.at("/src.tar"))
+
+    def install_toolchain(self, *more):
+        """The compiler and Python, as `./dev toolchain` would. Takes this machine's micromamba."""
+        run(f"{ROOT}/tools/toolchain/install", self.at(TOOLCHAIN), "gcc", "python", *more)
 
     def dev(self, *command):
         """./dev COMMAND in the copy."""

@@ -4,10 +4,10 @@ over itself with its state, restored as docs/guides/backup.md says, removed, pur
     ./dev deb-test [--work DIR] [--keep] [SUITE...]
 
 For each suite (default: the one of this machine) debootstrap makes a folder; the package is built
-in a second one when the suite is not this machine's. Takes root, debootstrap and a mirror
-($DEBIAN_MIRROR); without them the test says why and is skipped. The broker and all that is started
-here lives in process and network namespaces of its own, and ends with them. Too slow for every
-time: ./dev deb-test.
+in a second one, with micromamba, when the suite is not this machine's. Takes root, debootstrap
+and a mirror ($DEBIAN_MIRROR); without them the test says why and is skipped. The broker and all
+that is started here lives in process and network namespaces of its own, and ends with them. Too
+slow for every time: ./dev deb-test.
 """
 import argparse
 import glob
@@ -45,6 +45,7 @@ def build(suite, work):
     debian = Debian(os.path.join(work, suite + "-build"))
     debian.create(suite)
     debian.copy_source()
+    debian.install_toolchain()
     run(*debian.dev("deb"))
     [package] = glob.glob(debian.at("/src/build/skald_*.deb"))
     return package

@@ -37,12 +37,12 @@ def files_in(root):
 def check_libraries(prefix):
     """Without the loader's cache, which on a developer's machine may know the compiler's folder."""
     program = f"{prefix}/bin/skald"
-    paths = re.findall(r"R(?:UN)?PATH.*\[(.*)\]", run("readelf", "-d", program))
-    equal(paths, ["$ORIGIN/../lib/skald"], "the run path")
+    own = {f"{prefix}/lib/skald/{name}" for name in ("libstdc++.so.6", "libgcc_s.so.1")}
+    paths = re.findall(r"R(?:UN)?PATH.*\[(.*)\]", run("readelf", "-d", program, *own))
+    equal(paths, ["$ORIGIN/../lib/skald", "$ORIGIN", "$ORIGIN"], "the run paths")
     loader = re.search(r"interpreter: (.*)\]", run("readelf", "-l", program, LC_ALL="C"))[1]
     listing = run(loader, "--inhibit-cache", "--list", program, LD_LIBRARY_PATH="")
     loaded = {os.path.realpath(path) for path in re.findall(r"=> (.*) \(0x", listing)}
-    own = {f"{prefix}/lib/skald/{name}" for name in ("libstdc++.so.6", "libgcc_s.so.1")}
     equal({path for path in loaded if not path.startswith("/usr/lib")}, own, "its own libraries")
     check("RUNTIME LIBRARY" in Path(prefix, "share/doc/skald/copyright").read_text(), "no licence")
 

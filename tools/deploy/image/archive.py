@@ -14,6 +14,7 @@ import sys
 import tarfile
 import tempfile
 
+from tools.install.companions import cxx_library_of
 from tools.release.system import System, copy, loader_of, output, version_of, write
 from tools.testbed import ROOT
 
@@ -70,6 +71,7 @@ def fill(root, system, program, version):
     for file in [*files_of(system, program), f"{system.root}/etc/os-release",
                  f"{system.root}/etc/debian_version"]:
         copy(file, root + file.removeprefix(system.root))
+    system.copy_cxx_library(f"{root}/usr/lib/{system.triplet}")
     loader = loader_of(program)
     os.symlink(f"/usr/lib/{system.triplet}/{os.path.basename(loader)}", root + loader)
     for applet in output("busybox", "--list").split():
@@ -139,7 +141,7 @@ def write_archive(programs, version, path):
 def write_native_archive(program, path):
     """With the libraries of this machine. Returns the tag."""
     program = os.path.abspath(program)
-    write_archive({System(): program}, version_of(program), path)
+    write_archive({System(cxx_library_of(program)): program}, version_of(program), path)
     return version_of(program)
 
 
