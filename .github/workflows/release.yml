@@ -17,9 +17,12 @@ jobs:
     env:
       DOCS_URL: ${{ vars.DOCS_URL || format('https://{0}.github.io/{1}/', github.repository_owner, github.event.repository.name) }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
+      - uses: ./.github/actions/toolchain
+        with:
+          parts: python
       - run: ./dev release
       - run: ./dev release-test
       - run: ./dev publish "$GITHUB_REF_NAME"
