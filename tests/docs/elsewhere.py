@@ -33,6 +33,7 @@ FOLLOWED_BY = {
 TESTED_BY = [
     (r"\./dev deb", DEB_TEST, "def build("),
     (r"(sudo )?apt install \./\S*skald_\S+\.deb", DEB_TEST, "def installs("),
+    (r"\./dev install", "tests/tools/install/install_test.py", "def install("),
     (r"\./dev image", "tests/tools/deploy/container.py", "write_native_archive(program"),
     (r"helm upgrade skald tools/deploy/helm/skald --reset-then-reuse-values --set level=5",
      PODS_TEST, "def next_release("),
@@ -66,6 +67,8 @@ READ_BY = {
 NOT_RUN = [
     # It runs this test.
     r"\./dev test",
+    # They change the machine, and need systemd.
+    r"sudo (useradd|chgrp|systemctl enable) .*",
     # It needs Docker.
     r"skopeo copy oci-archive:build/skald-image.tar docker-daemon:\S+",
 ]
