@@ -45,7 +45,7 @@ def test_the_user_of_a_client():
             for number, subject in enumerate(CLEAR + UNCLEAR):
                 client = TlsClient(node.port, authority, own=sign(authority, subject.format("ann")))
                 if client.login(f"c{number}") == 0:
-                    shown = ask(node.data, "clients", "--prefix", f"c{number}")["clients"]
+                    shown = ask(node.data, "clients", f"c{number}")["clients"]
                     users[subject] = shown[0]["user"]
                 client.close()
             equal(users, dict.fromkeys(CLEAR, "ann"))

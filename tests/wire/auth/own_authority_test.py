@@ -3,7 +3,7 @@
 Skald runs in a mount namespace, in which the system trusts an authority of the test.
 """
 
-import contextlib
+import http.server
 import os
 import queue
 import shutil
@@ -49,8 +49,7 @@ class Far(socketserver.ThreadingTCPServer):
             self.greet(request)
         try:
             with self.context.wrap_socket(request, server_side=True) as link:
-                # MariaDB's library may judge the certificate only after the handshake.
-                self.trusted.put(self.greet is not greet_as_mariadb or link.recv(1) != b"")
+                self.talk(link)
                 link.unwrap()  # otherwise OpenSSL forgets the session
         except ssl.SSLError as error:
             if "ALERT" in str(error):
@@ -58,9 +57,27 @@ class Far(socketserver.ThreadingTCPServer):
         except OSError:
             pass  # the node has stopped
 
+    def talk(self, link):
+        # MariaDB's library may judge the certificate only after the handshake.
+        self.trusted.put(self.greet is not greet_as_mariadb or link.recv(1) != b"")
+
     def __exit__(self, *error):
         self.shutdown()
         super().__exit__(*error)
+
+
+class Accepting(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        self.rfile.read(int(self.headers["Content-Length"]))
+        self.server.trusted.put(True)
+        self.wfile.write(b"HTTP/1.1 204 No Content\r\nConnection: close\r\n\r\n")
+
+
+class Web(Far):
+    """Takes one request on each connection."""
+
+    def talk(self, link):
+        Accepting(link, None, self)
 
 
 class Machine:
@@ -150,21 +167,19 @@ def test_an_authority_that_leaves_the_file_is_not_remembered():
     with folder() as place:
         machine, file = Machine(place), f"{place}/trusted.pem"
         for config, key, cause in (
-            (LOGIN, "http_ca_file", log_in),
             (sink("http", "https://{}/"), "ca_file", send),
+            (LOGIN, "http_ca_file", log_in),
         ):
             shutil.copy(machine.both, file)
             with (
-                Far(machine.public) as far,
+                Web(machine.public) as far,
                 machine.node(f'{config.format(far.address)}{key} = "{file}"') as node,
             ):
                 cause(node)
                 equal(far.trusted.get(timeout=LONG), True, config)
                 os.replace(shutil.copy(machine.own.file, f"{file}.new"), file)
                 cause(node)
-                # A sink may have called again before the change.
-                while far.trusted.get(timeout=LONG):
-                    equal(key, "ca_file", "the login service is still trusted")
+                equal(far.trusted.get(timeout=LONG), False, config)
 
 
 @OWN
@@ -173,7 +188,8 @@ def test_ctl():
         machine = Machine(place)
         for file, expected in (("", True), (machine.own.file, False), (machine.both, True)):
             with Far(machine.public) as far:
-                words = ("--url", f"https://{far.address}", "--token", "t", "--ca-file", file)
+                words = ["--url", f"https://{far.address}", "--token", "t"]
+                words += ["--ca-file", file] if file else []
                 command = [*machine.wrapper, Node.program, "ctl", *words, "status"]
                 subprocess.run(command, check=False, capture_output=True, timeout=LONG)
                 equal(far.trusted.get(timeout=LONG), expected, file)
@@ -185,15 +201,15 @@ def test_links_between_nodes():
         machine = Machine(place)
         certificate, key = machine.own.sign(r"Test\/node1", "DNS:node.skald", file="node")
         for file, expected in ((machine.own.file, False), (machine.both, True)):
-            with Far(machine.public) as far, contextlib.ExitStack() as running:
+            with Far(machine.public) as far:
                 config = (
                     f'[node]\nname = "node1"\n[cluster]\nenv = "Test"\nport = {free_ports(1)[0]}\n'
                     f'bind = "127.0.0.1"\nhost = "127.0.0.1"\nseed_endpoints = ["{far.address}"]\n'
                     f'certificate_file = "{certificate}"\nkey_file = "{key}"\n'
                     f'authority_file = "{file}"'
                 )
-                running.enter_context(machine.node(config, wait=False))
-                equal(far.trusted.get(timeout=LONG), expected, file)
+                with machine.node(config, wait=False):
+                    equal(far.trusted.get(timeout=LONG), expected, file)
 
 
 if __name__ == "__main__":

@@ -123,6 +123,7 @@ def test_the_problem_lasts_until_the_key_arrives():
             until(lambda: node.shows("cluster", new[0]), "the new certificate")
 
 
+@slow
 @OWN
 def test_a_pair_that_fails_every_handshake_is_refused():
     with folder() as place:
@@ -154,6 +155,7 @@ def test_a_pair_that_fails_every_handshake_is_refused():
             node.hang_up()
 
 
+@slow
 @OWN
 def test_nobody_is_asked_for_the_password_of_a_key():
     """At a terminal, the question would stop the node."""
