@@ -1,7 +1,7 @@
 """Prints the files that some tests need, one a line, so that `./dev test` builds only those.
 
-Usage: python3 -m tools.test_targets BUILD_DIR [NAME...]. Without names: the quick tier. A test
-must name each program that it uses in its `args` or `depends` in meson.build.
+Usage: python3 -m tools.test_targets BUILD_DIR [NAME... | --suite SUITE]. Without either: the quick
+tier. A test must name each program that it uses in its `args` or `depends` in meson.build.
 """
 import difflib
 import json
@@ -16,6 +16,8 @@ def introspect(folder, what):
 
 def chosen(tests, names):
     """Exits if a name is unknown."""
+    if names[:1] == ["--suite"]:
+        return [test for test in tests if f"skald:{names[1]}" in test["suite"]]
     known = [test["name"] for test in tests]
     for name in names:
         if name not in known:

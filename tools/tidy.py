@@ -24,10 +24,14 @@ LAYERS = {
 }
 WIDER = {"balancers/cluster/*": {"gossip"}}  # folders that know more than their layer
 FOR_ALL_LAYERS = {"kv/timing.h"}  # but config/; it includes nothing of ours
-# The folders of a loop's broker, from the bottom (ARCHITECTURE.md). None includes a later one.
-BROKER = ["monitoring", "interface", "room", "loop", "connections", "retained", "queues", "direct",
-          "streams", "definitions", "sessions", "publishing", "subscriptions", "restore",
-          "assembly"]
+# The groups of mqtt/, and the folders of a loop's broker, from the bottom (ARCHITECTURE.md). None
+# includes a later one.
+GROUPS = ["protocol", "access", "state", "connectors", "setup", "broker", "node", "operations"]
+BROKER_PARTS = ["monitoring", "interface", "room", "loop", "connections", "retained", "queues",
+                "direct", "streams", "definitions", "sessions", "publishing", "subscriptions",
+                "restore", "assembly"]
+BROKER = ["trace", "wire", "session", "dispatch", *BROKER_PARTS]
+FORCED_INCLUDES = ["kv/wire/kj_equality.h", "tools/precompiled/headers/*"]  # by `-include`
 CORES = ["config/*", "kv/*", "gossip/*", "balancers/*", "mqtt/*"]
 CODE = [*CORES, "actors/*", "tools/*", "tests/*"]
 WITH_TESTS = ["kv", "gossip", "balancers", "mqtt"]
@@ -57,6 +61,11 @@ BANS = [
         ["mqtt/broker/broker.cc"], "a part knows the parts before it, never the broker"),
     Ban("spdlog", r"\bspdlog::(trace|debug|info|warn|error|critical)\(", CODE, [],
         "use actors/process/log.h, which compiles faster"),
+    Ban("format", r"#include <(format|print)>|\bstd::(v?format\w*|print(ln)?)\(", CODE, [],
+        "use {fmt}, which compiles much faster"),
+    Ban("level", r"\b\w*[lL]evel(_for|_of|_)?(\([^()]*\))? *(>=?|<=?|[!=]=) *[2-9]\b", CORES +
+        ["actors/*", "tools/*"], ["mqtt/protocol/codec/*"],  # a protocol's level
+        "name the feature in config/base/release.h, and ask allows()"),
     Ban("command-line", r"#include <CLI/", CODE, ["tools/*"], "take options by arguments"),
     Ban("socket", r"#include <(sys/socket|netinet/|sys/epoll|sys/eventfd|poll\.h|event2/)", CORES,
         ["kv/store/*env*"], "bytes come in and go out by arguments; sockets live in actors/"),
@@ -150,6 +159,12 @@ MAX_FILE_LINES = 800
 # Lines of C++ in all files whose path begins so. The simulator runs no shell, so rules must not
 # gather there.
 MAX_SHELL_LINES = {"actors/": 27000, "actors/admin/admin_actor.": 300}
+# C++ tokens of the program, without comments and includes: 104 % of those of 2.0.0.
+PROGRAM = [*CORES, "actors/*", "tools/skald/*"]
+MAX_PROGRAM_TOKENS = 1_441_588 * 104 // 100
+TOKEN = re.compile(r'//.*|"(?:\\.|[^"\\\n])*"|\w+|\S')
+# These reproduce the bugs of other programs, and no test runs them.
+MAX_INTEROP_SCRIPTS = 36
 SOURCES = (".h", ".cc", ".py", ".capnp")
 CITING = (".js", ".sh", ".toml", ".yaml", ".yml", ".service")  # these may cite documents, too
 MARKERS = ("FIXME", "TODO", "XXX")
@@ -222,6 +237,11 @@ def hash_maps(code):
     aliases = re.findall(r"using (\w+) =\s*" + HASH_MAP, code)
     kinds = "|".join([HASH_MAP + r"\s*<[^;{}()]*>", *(rf"\b{alias}\b" for alias in aliases)])
     return set(re.findall(rf"(?:{kinds})\s*[&*]?\s+(\w+)\s*[;{{=,)]", code))
+
+
+def tokens(text):
+    text = re.sub(r"(?m)^#include.*", "", text)
+    return sum(not token.startswith("//") for token in TOKEN.findall(text))
 
 
 def prose(text):
@@ -302,10 +322,13 @@ class Tidy:
                 self.retired_words(path, self.code[path], RETIRED_NAMES)
         for path, text in sorted({**self.files, **self.documents}.items()):
             self.retired_words(path, text, RETIRED_WORDS)
-        self.folder_cycles("actors")
-        self.folder_cycles("mqtt")
-        self.broker_order()
+        self.folder_cycles("actors", 2)
+        self.folder_cycles("mqtt", 3)
+        self.folder_order("group-order", "mqtt", GROUPS)
+        self.folder_order("broker-order", "mqtt/broker", BROKER, ["mqtt/broker/broker.*"])
+        self.test_folders()
         self.shell_sizes()
+        self.program_size()
         self.pages()
         self.citations()
 
@@ -368,7 +391,7 @@ class Tidy:
                 folder = os.path.dirname(folder)
             self.complain("unreferenced", path, 1, "no meson.build names it")
         elif path.endswith(".h") and path not in self.included:
-            if f"'{path}'" not in self.files.get("meson.build", ""):  # for `-include`
+            if not matches(path, FORCED_INCLUDES):
                 self.complain("unreferenced", path, 1, "nothing includes it")
         elif path.endswith(".py"):
             stem = name[:-3]
@@ -419,18 +442,20 @@ class Tidy:
             if layer in LAYERS and target.split("/")[0] not in LAYERS[layer].union(*more):
                 self.complain("layer", path, number, f"{layer}/ must not know {target}")
 
-    def folder_cycles(self, layer):
-        """A header and its source that stand directly in the layer count as one folder."""
+    def folder_cycles(self, layer, depth):
+        """Folders below `depth` count as their parent."""
+        def folder_of(path):
+            return "/".join(path.split("/")[:-1][:depth])
+
         includes = collections.defaultdict(dict)  # folder: {included folder: (file, line)}
         for path, code in sorted(self.code.items()):
-            top, folder = re.split(r"[/.]", path)[:2]
-            if top != layer:
+            if not path.startswith(layer + "/"):
                 continue
             if os.path.dirname(path) == "actors":
                 self.complain("actors-root", path, 1, "move it into the folder of its layer")
-            for line, other in numbered(rf'^#include "{layer}/(\w+)', code):
-                if other != folder:
-                    includes[folder].setdefault(other, (path, line))
+            for line, other in numbered(rf'^#include "({layer}/[^"]+)"', code):
+                if folder_of(other) != folder_of(path):
+                    includes[folder_of(path)].setdefault(folder_of(other), (path, line))
         try:
             graphlib.TopologicalSorter(includes).prepare()
         except graphlib.CycleError as error:
@@ -438,17 +463,33 @@ class Tidy:
             for folder, other in zip(cycle, cycle[1:]):
                 self.complain("include-cycle", *includes[folder][other], " -> ".join(cycle))
 
-    def broker_order(self):
+    def folder_order(self, rule, parent, order, but=()):
         for path, code in sorted(self.code.items()):
-            if not path.startswith("mqtt/broker/") or matches(path, ["mqtt/broker/broker.*"]):
+            if not path.startswith(parent + "/") or matches(path, but):
                 continue
-            folder = path.split("/")[2]
-            if folder not in BROKER:
-                self.complain("broker-order", path, 1, "move it into a folder that BROKER lists")
+            folder = path.removeprefix(parent + "/").split("/")[0]
+            if folder not in order:
+                self.complain(rule, path, 1, f"move it into one of {', '.join(order)}")
                 continue
-            for line, other in numbered(r'^#include "mqtt/broker/(\w+)/', code):
-                if other in BROKER[BROKER.index(folder) + 1:]:
-                    self.complain("broker-order", path, line, f"{folder}/ must not know {other}/")
+            for line, other in numbered(rf'^#include "{parent}/(\w+)/', code):
+                if other in order[order.index(folder) + 1:]:
+                    self.complain(rule, path, line, f"{folder}/ must not know {other}/")
+
+    def test_folders(self):
+        paths = sorted({**self.files, **self.citing})
+        for path in paths:
+            if path.startswith("tests/mqtt/") and path.split("/")[2] not in GROUPS:
+                self.complain("group-order", path, 1, "move it into the group that it tests")
+        scripts = [path for path in paths if path.startswith("tests/interop/")]
+        if len(scripts) > MAX_INTEROP_SCRIPTS:
+            self.complain("interop", scripts[-1], 1, f"tests/interop/ has {len(scripts)} scripts, "
+                          f"at most {MAX_INTEROP_SCRIPTS}: report the bug to its project")
+
+    def program_size(self):
+        sizes = {path: tokens(self.files[path]) for path in self.code if matches(path, PROGRAM)}
+        if (size := sum(sizes.values())) > MAX_PROGRAM_TOKENS:
+            self.complain("program-size", max(sizes, key=sizes.get), 1, f"the program has {size} "
+                          f"tokens, at most {MAX_PROGRAM_TOKENS}: delete what you have replaced")
 
     def shell_sizes(self):
         for start, most in MAX_SHELL_LINES.items():
@@ -478,7 +519,10 @@ class Tidy:
         parts = path.split("/")
         if parts[0] not in WITH_TESTS or not path.endswith(".cc"):
             return
-        tests = f"tests/{'/'.join(parts[:-1][:2])}/"  # deeper folders share their parent's
+        # Deeper folders, and the parts of the broker, share their parent's tests.
+        is_part = parts[1] == "broker" and parts[2] in BROKER_PARTS
+        depth = 3 if parts[0] == "mqtt" and not is_part else 2
+        tests = f"tests/{'/'.join(parts[:-1][:depth])}/"
         if not any(other.startswith(tests) and other.endswith(".cc") for other in self.files):
             self.complain("untested", path, 1, f"{tests} has no test")
 

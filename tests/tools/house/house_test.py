@@ -29,8 +29,10 @@ CLEAN = {
     "actors/store/store.h": HEADER + '#include "actors/loop/loop.h"\n',
     "actors/loop/loop.h": HEADER + '#include "mqtt/connectors/sink/sink.h"\n',
     "mqtt/connectors/sink/sink.h": HEADER + '#include "mqtt/state/queue/queue.h"\n',
-    "mqtt/state/queue/queue.h": HEADER + '#include "mqtt/protocol/publication.h"\n',
+    "mqtt/state/queue/queue.h": HEADER + '#include "mqtt/state/inbox/inbox.h"\n',
+    "mqtt/state/inbox/inbox.h": HEADER + '#include "mqtt/protocol/publication.h"\n',
     "mqtt/protocol/publication.h": HEADER,
+    **{f"tests/interop/{number}.sh": "" for number in range(tidy.MAX_INTEROP_SCRIPTS)},
     "docs/README.md": "[a](a.md), [b](b.md#set-up)\n",
     "docs/a.md": "",
     "docs/b.md": "# Set up\n## `$SYS`: [max_x](a.md)\n## Set up\n```sh\n# comment\n```\n",
@@ -64,8 +66,20 @@ REFUSED = [
     ("layer", "gossip/a.cc", '#include "kv/raft/raft.h"\n'),
     ("include-cycle", "actors/store/a.cc", '#include "actors/node/node.h"\n'),
     ("include-cycle", "actors/loop/a.cc", '#include "actors/node/node.h"\n'),
-    ("include-cycle", "mqtt/state/queue/a.cc", '#include "mqtt/connectors/sink/sink.h"\n'),
-    ("include-cycle", "mqtt/protocol/publication.cc", '#include "mqtt/connectors/sink/sink.h"\n'),
+    ("include-cycle", "mqtt/state/inbox/a.cc", '#include "mqtt/state/queue/queue.h"\n'),
+    ("group-order", "mqtt/state/queue/a.cc", '#include "mqtt/connectors/sink/sink.h"\n'),
+    ("group-order", "mqtt/protocol/publication.cc", '#include "mqtt/access/auth/a.h"\n'),
+    ("group-order", "mqtt/node/a.cc", '#include "mqtt/operations/admin/a.h"\n'),
+    ("group-order", "mqtt/unlisted/a.cc", ""),
+    ("group-order", "mqtt/a.cc", ""),
+    ("group-order", "tests/mqtt/inbox/a.cc", ""),
+    ("broker-order", "mqtt/broker/session/a.cc", '#include "mqtt/broker/loop/a.h"\n'),
+    ("program-size", RAFT, "+" * (tidy.MAX_PROGRAM_TOKENS + 1)),
+    ("interop", "tests/interop/last.sh", ""),
+    ("level", RAFT, "if (context.level >= 4) f();\n"),
+    ("level", "actors/a.cc", "if (router.level_for(key) < 5) f();\n"),
+    ("format", RAFT, "#include <format>\n"),
+    ("format", TEST, 'std::println("a");\n'),
     ("broker-part", "mqtt/broker/queues/a.cc", '#include "mqtt/broker/broker.h"\n'),
     ("broker-order", "mqtt/broker/loop/a.cc", '#include "mqtt/broker/queues/a.h"\n'),
     ("broker-order", "mqtt/broker/unlisted/a.cc", ""),
@@ -143,6 +157,7 @@ REFUSED = [
     ("hash-iteration", RAFT, "using Map =\n    std::unordered_map<A, B>;\nMap m;\n"
      "for (auto& a : state.m) f();\n"),
     ("untested", "balancers/a.cc", ""),
+    ("untested", "mqtt/state/queue/a.cc", ""),
 ]
 
 # (file, its text): not refused, though it looks alike.
@@ -208,7 +223,8 @@ def check_rules():
         rules = [line for line in complaints({**CLEAN, path: text}) if "unreferenced" not in line]
         yield f"{path} is fine: {text[:60]!r} {rules}", not rules
     with open(os.path.join(ROOT, "tools", "tidy.py"), encoding="utf-8") as file:
-        rules = set(re.findall(r'complain\("([\w-]+)"', file.read())) | {b.rule for b in tidy.BANS}
+        rules = set(re.findall(r'(?:complain|folder_order)\("([\w-]+)"', file.read()))
+    rules |= {ban.rule for ban in tidy.BANS}
     yield f"all rules are tried: {rules}", rules == {rule for rule, _, _ in REFUSED}
 
 
@@ -244,7 +260,8 @@ def check_test_targets():
         for name, value in (("tests", tests), ("targets", targets)):
             with open(f"{folder}/meson-info/intro-{name}.json", "w", encoding="utf-8") as file:
                 json.dump(value, file)
-        for names, wanted in (([], ["tests/a"]), (["long"], ["tests/b"]), (["script"], [])):
+        for names, wanted in (([], ["tests/a"]), (["long"], ["tests/b"]), (["script"], []),
+                              (["--suite", "wire"], ["tests/b"])):
             yield f"the tests {names} need {wanted}", test_targets.needed(folder, names) == wanted
         try:
             said = test_targets.needed(folder, ["quik"])
