@@ -87,6 +87,8 @@ subdir('balancers')
 subdir('mqtt')
 subdir('tools')  # Ninja keeps this order; as the last unit, this one would leave a core idle
 subdir('actors')
+# The generated headers, which clang-tidy needs.
+alias_target('schemas', admin_schema, cluster_schema, loop_schema, node_schema, store_schema)
 
 # See actors/process/allocator.h. Sanitizers bring their own allocator.
 allocator = []

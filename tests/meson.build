@@ -17,6 +17,7 @@ alone = {'is_parallel': false, 'priority': -1, 'suite': 'slow'}
 # A folder comes after those whose test libraries it uses. The cases of a small folder join the
 # program of another, because each program compiles Boost.Test's headers again.
 subdir('tools/house')
+subdir('tools/lint')
 subdir('tools/dev')
 subdir('tools/install')
 subdir('tools/runner')
