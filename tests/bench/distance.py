@@ -223,8 +223,7 @@ def costs(_):
             print(LINE.format(title, f"{near:.1f}", f"{far:.1f}", "", ""), flush=True)
         check_first_node_leads(cluster)
     beside_a_far_node({})
-    if settings := scenes.leader_zone("near"):
-        beside_a_far_node(settings)
+    beside_a_far_node({"cluster.leader_zone": "near"})
 
 
 def lose_first_site(count, rate_kbit):
@@ -242,7 +241,7 @@ def lose_first_site(count, rate_kbit):
 
     zones = ["first"] * count + ["second"]
     with (Network(count + 1) as network,
-          HostedCluster(network, scenes.leader_zone("first"), zones) as cluster):
+          HostedCluster(network, {"cluster.leader_zone": "first"}, zones) as cluster):
         cluster.add(range(count + 1))
         until(lambda: all(one["here"] for one in ask(cluster.data(count), "ranges")),
               "the second site has a copy of each range")

@@ -6,7 +6,7 @@ from concurrent import futures
 from tests.wire import bounds
 from tests.wire.cluster.capacity import EDGE
 from tests.wire.distance.scenes import (PERSISTENT, alarm_delays, closed_links, is_served,
-                                        leader_zone, leaders, numbered, three_nodes, viewing)
+                                        leaders, numbered, three_nodes, viewing)
 from tests.wire.harness import OWN, main, measured, memory, slow
 from tests.wire.messages import take_one
 from tools.testbed import READY, check, elapse, equal, run, until
@@ -67,7 +67,8 @@ def test_a_dashboard_that_overloads_the_link_of_an_edge_node_harms_nobody():
 @OWN
 def test_leaders_are_in_their_zone_after_a_rolling_restart():
     """The far node has founded the cluster, so it leads all ranges at first."""
-    with three_nodes(zones=("far", "near", "near"), settings=leader_zone("near")) as cluster:
+    with three_nodes(zones=("far", "near", "near"),
+                     settings={"cluster.leader_zone": "near"}) as cluster:
         cluster.network.around(0).set(round_trip_ms=40)
         for index in (1, 2):
             wait_until_it_may_stop(cluster, index)

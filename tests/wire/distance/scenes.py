@@ -6,7 +6,7 @@ import time
 
 from tests.wire import messages
 from tests.wire.messages import take_one
-from tools.testbed import READY, WireError, ask, check, elapse, equal, output, run, until
+from tools.testbed import READY, WireError, ask, check, elapse, equal, run, until
 from tools.testbed.network import Network
 from tools.testbed.packets import PINGREQ, PINGRESP, SESSION_EXPIRY, prop, publish
 from tools.testbed.sites import HostedCluster, LoneNode
@@ -133,12 +133,6 @@ def three_nodes(hosts=3, **options):
 def closed_links(cluster):
     """Counts a link at both of its ends."""
     return sum(len(node.logged("cluster: lost ")) for node in cluster.nodes if node)
-
-
-def leader_zone(name):
-    """The setting; empty for a release without it, which would refuse to start."""
-    keys = output("node", "--print-config")
-    return {"cluster.leader_zone": name} if "leader_zone" in keys else {}
 
 
 def until_answered(condition, what):
