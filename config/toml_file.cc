@@ -274,9 +274,10 @@ Settings read_toml(const std::string& file_name, const std::string& bytes, bool 
     errors.push_back(file_name + ":" + std::to_string(line) + ": " +
                      about_syntax(text, line, parsed.error().description()));
     // Blank the line and parse again, so that all mistakes are reported at once. For a large
-    // text that would take too long.
+    // text that would take too long. Scan again, too: if the line began or ended a string, the
+    // parser now sees other keys.
     if (errors.size() == kMaxReportedErrors || text.size() > kMaxConfigFileBytes ||
-        !blank_line(readable, line))
+        !blank_line(readable, line) || scan_toml(readable).problem)
       break;
   }
   failed.errors = std::move(errors);

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <cstring>
 #include <utility>
+#include <vector>
 
 #include "config/base/hex.h"
 #include "config/base/utf8.h"
@@ -33,6 +34,8 @@ class Scanner {
       const bool begins_item = quote_.empty() && !in_comment_ && std::strchr("=,.[{", byte);
       if (begins_item && ++items_ > kMaxTomlItems)
         return {ScanProblem{line_, "has more than 1048576 keys and values up to here"}, {}, true};
+      if (quote_.empty() && !in_comment_) count_levels(text_[at_]);
+      if (levels_ > kMaxTomlLevels) return refused("is nested more than 32 levels deep");
       const std::size_t before = at_;
       const std::string_view quote_before = quote_;
       step(text_[at_]);
@@ -44,6 +47,14 @@ class Scanner {
  private:
   ScannedToml refused(std::string_view why) const {
     return {.problem = ScanProblem{line_, why}, .ascii = {}};
+  }
+
+  /// The dot of a number counts, too, but only until the next comma or line.
+  void count_levels(char c) {
+    if (c == ',' || last_ == '\n') levels_ = open_brackets_.empty() ? 0 : open_brackets_.back();
+    if (c == '.') ++levels_;
+    if (c == '[' || c == '{') open_brackets_.push_back(++levels_);
+    if ((c == ']' || c == '}') && !open_brackets_.empty()) open_brackets_.pop_back();
   }
 
   /// Appends what step() has consumed. A literal string becomes a basic one, which has escapes.
@@ -132,6 +143,8 @@ class Scanner {
   std::string_view text_;
   std::size_t at_ = 0;
   std::size_t items_ = 0;
+  std::size_t levels_ = 0;
+  std::vector<std::size_t> open_brackets_;  // the level inside each
   std::size_t line_ = 1;
   std::string ascii_;
   bool in_comment_ = false;

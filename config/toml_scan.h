@@ -4,6 +4,9 @@
 // place: their check for white space hits __builtin_unreachable (found by tests/fuzz/config_fuzz).
 // So we keep such characters from the parser. They are escaped in strings, replaced by
 // question marks in comments, and rejected elsewhere. Line numbers stay the same.
+//
+// toml++ also copies and destroys its tables recursively, and does not limit the parts of a dotted
+// key. So we reject deep nesting, which would overflow the stack.
 #pragma once
 
 #include <cstddef>
@@ -17,6 +20,8 @@ namespace skald::config {
 inline constexpr std::size_t kMaxSetUpBytes = 64 << 20;
 /// The most keys and values of a text, counted by their punctuation. Each costs the parser memory.
 inline constexpr std::size_t kMaxTomlItems = 1 << 20;
+/// The most dots and open brackets that lead to a value, or to the end of a table's header.
+inline constexpr std::size_t kMaxTomlLevels = 32;
 
 struct ScanProblem {
   std::size_t line = 0;

@@ -154,6 +154,22 @@ class ProtobufWriter {
   }
 };
 
+/// The library parses the text of such an option recursively, without a limit. protoc leaves none.
+bool has_uncompiled_option(const pb::Message& one) {
+  if (one.GetDescriptor() == pb::UninterpretedOption::descriptor()) return true;
+  const pb::Reflection& access = *one.GetReflection();
+  std::vector<const pb::FieldDescriptor*> present;
+  access.ListFields(one, &present);
+  for (const pb::FieldDescriptor* field : present) {
+    if (field->message_type() == nullptr) continue;
+    if (!field->is_repeated() && has_uncompiled_option(access.GetMessage(one, field))) return true;
+    for (int i = 0; field->is_repeated() && i < access.FieldSize(one, field); ++i) {
+      if (has_uncompiled_option(access.GetRepeatedMessage(one, field, i))) return true;
+    }
+  }
+  return false;
+}
+
 class DescriptorSet final : public ProtobufTypes, pb::DescriptorPool::ErrorCollector {
  public:
   Status add(const pb::FileDescriptorProto& file) {
@@ -207,7 +223,8 @@ Result<std::unique_ptr<ProtobufTypes>> ProtobufTypes::read(std::string_view base
   std::erase_if(text, [](char c) { return c == '\n' || c == '\r' || c == ' '; });
   const std::optional<std::string> bytes = auth::from_base64(text);
   pb::FileDescriptorSet files;
-  if (!bytes || !files.ParseFromString(*bytes) || files.file().empty())
+  if (!bytes || !files.ParseFromString(*bytes) || files.file().empty() ||
+      has_uncompiled_option(files))
     return Error{"is not the output of `protoc --include_imports -o` in Base64"};
   auto set = std::make_unique<DescriptorSet>();
   for (const pb::FileDescriptorProto& file : files.file()) {

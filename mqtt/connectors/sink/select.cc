@@ -3,6 +3,7 @@
 #include <sqlite3.h>
 
 #include <algorithm>
+#include <cctype>
 
 #include "config/base/text.h"
 #include "mqtt/connectors/sink/messages_table.h"
@@ -47,10 +48,25 @@ Status check_paths(std::string_view sql) {
   return {};
 }
 
+/// SQLite limits the depth of each expression, but then merges those of subqueries into one, which
+/// it compiles recursively. Each level of that takes a word or an operator, and 400 bytes of stack.
+Status check_size(std::string_view sql) {
+  constexpr int kMaxWords = 10'000;
+  const auto is_in_word = [](unsigned char c) { return std::isalpha(c) != 0 || c == '_'; };
+  int words = 0;
+  for (std::size_t at = 0; at < sql.size(); at = after_token(sql, at)) {
+    const bool begins_word = is_in_word(sql[at]) && (at == 0 || !is_in_word(sql[at - 1]));
+    if (begins_word || std::string_view("+-*/%<>=&|~(").contains(sql[at])) ++words;
+  }
+  if (words <= kMaxWords) return {};
+  return Error{"has more than 10000 words and operators"};
+}
+
 }  // namespace
 
 Result<std::unique_ptr<Select>> Select::prepare(const std::string& sql,
                                                 std::string_view descriptor_set) {
+  if (const Status size = check_size(sql); !size) return size.error();
   std::unique_ptr<Select> select(new Select);
   if (!descriptor_set.empty()) {
     Result<std::unique_ptr<ProtobufTypes>> types = ProtobufTypes::read(descriptor_set);
