@@ -52,4 +52,13 @@ std::string quoted(std::string_view text) {
   return escaped(out);
 }
 
+std::string shell_word(std::string_view text) {
+  constexpr std::string_view kPlain =
+      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:";
+  if (!text.empty() && text.find_first_not_of(kPlain) == text.npos) return std::string(text);
+  std::string out = "'";
+  for (const char& c : text) out += c == '\'' ? "'\\''" : std::string_view(&c, 1);
+  return escaped(out + "'");
+}
+
 }  // namespace skald::config

@@ -108,5 +108,7 @@ std::string escaped(std::string_view text);
 std::string escaped_lines(std::string_view text);
 /// `text` as a TOML basic string.
 std::string quoted(std::string_view text);
+/// `text` as one word of a command that an operator may paste into a shell. Also escaped().
+std::string shell_word(std::string_view text);
 
 }  // namespace skald::config

@@ -59,14 +59,15 @@ void NodeDirectory::look() {
       "{}. {}", config::escaped(health.damage),
       heals() || inspection_.lacks_log
           ? "This node rebuilds itself once the cluster can do without it; see `skald ctl problems`"
-          : "Stop this node soon, and run `skald salvage " + path() + " FILE`");
+          : "Stop this node soon, and run `skald salvage " + config::shell_word(path()) + " FILE`");
 }
 
 Error NodeDirectory::with_choices(Error error) const {
   if (!error.is_damage) return error;
   error.message +=
       ". Choices: put the original file back; or save what can be read by `skald salvage " +
-      path() + " FILE`, and start with `--restore FILE` and an empty data directory";
+      config::shell_word(path()) +
+      " FILE`, and start with `--restore FILE` and an empty data directory";
   if (inspection_.has_peers)
     error.message +=
         "; or, if the other nodes serve without this one, just start it with an empty data "

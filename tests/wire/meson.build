@@ -19,7 +19,7 @@ wire_tests = {
   'tenants': ['tenants_test', 'tenant_isolation_test', 'tenant_totals_test', 'limits_test',
               'additions_test', 'live_budgets_test', 'shares_test', 'many_test'],
   'attacks': ['attack_test', 'exhaustion_attack_test', 'state_and_clock_attack_test',
-              'transport_attack_test', 'identity_attack_test'],
+              'transport_attack_test', 'identity_attack_test', 'nesting_test', 'injection_test'],
   'storage': ['descriptors_test',
               'disk_test', 'damaged_data_test', 'reopen_test', 'large_commands_test',
               'scheduled_backups_test', 'salvage_test',

@@ -11,6 +11,7 @@
 #include <filesystem>
 
 #include "config/file.h"
+#include "config/keys.h"
 #include "tools/skald/authority_folder.h"
 
 namespace skald::tools {
@@ -66,7 +67,8 @@ class CertCommand {
     if (!exists(path_ + "/authority.pem")) {
       const std::string inner = arguments_.directory + "/certificates";
       if (exists(inner + "/authority.pem"))
-        return Error{arguments_.directory + " has its authorities in a folder: use --dir " + inner};
+        return Error{arguments_.directory + " has its authorities in a folder: use --dir " +
+                     config::shell_word(inner)};
       if (!may_create) {
         return Error{path_ + "/authority.pem is missing: run this in the folder of `skald init`, " +
                      "or name the folder of the certificates by --dir"};

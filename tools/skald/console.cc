@@ -269,9 +269,10 @@ std::vector<std::string> completions(const std::string& before, const std::strin
                                      const AskFunction& ask) {
   std::vector<std::string> words = next_words(before, word, ask);
   // Keep the candidates that start with `word` and need no escaping. The line editor prints them
-  // raw, and a client could put terminal control codes into its id.
+  // and inserts them raw, and a client could put terminal control codes or options into its id.
   std::erase_if(words, [&word](const std::string& one) {
-    return !one.starts_with(word) || config::escaped(one) != one;
+    return !one.starts_with(word) || config::escaped(one) != one || one.contains(' ') ||
+           one.find_first_of("-'\"`") == 0;
   });
   return words;
 }

@@ -253,8 +253,8 @@ Status run(const ImportArguments& arguments) {
   }
   if (arguments.out.empty()) return print_result(made->toml);
   if (Status done = write_file(arguments.out, made->toml); !done) return done;
-  std::fprintf(stderr, "Written: %s. Stop Mosquitto, then: skald node --config %s\n", name.c_str(),
-               name.c_str());
+  std::fprintf(stderr, "Written: %s. Stop Mosquitto, then: skald node --config %s\n",
+               config::escaped(name).c_str(), config::shell_word(name).c_str());
   return {};
 }
 

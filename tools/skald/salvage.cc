@@ -93,10 +93,10 @@ Status salvage_and_report(const SalvageArguments& arguments) {
       folder.filename() == "outdated"
           ? "to look into it, start a separate node"
           : "move " + config::escaped(arguments.directory) + " away, and start the node once";
-  const std::string text = text_of(*losses) + file + ": " + std::to_string(saved->sessions) +
-                           " sessions, " + std::to_string(saved->retained) +
-                           " retained messages, " + std::to_string(target.bytes()) +
-                           " bytes\nNext: " + next + " with `--restore " + file + "`.\n";
+  const std::string text =
+      text_of(*losses) + file + ": " + std::to_string(saved->sessions) + " sessions, " +
+      std::to_string(saved->retained) + " retained messages, " + std::to_string(target.bytes()) +
+      " bytes\nNext: " + next + " with `--restore " + config::shell_word(arguments.file) + "`.\n";
   std::fputs(text.c_str(), stdout);
   return {};
 }

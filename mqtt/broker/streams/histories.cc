@@ -65,12 +65,13 @@ Result<const dist::QueueReceiver*> Histories::choose(const Query& query) {
   }
   if (!query.stream.empty())
     return Error{"there is no stream " + config::quoted(query.stream) + "; `streams` lists them"};
-  return Error{
-      "no stream keeps " + std::string(parts.empty() ? "" : "all of ") +
-      config::quoted(query.filter) + parts +
-      ". To keep its messages from now on: skald ctl stream add NAME '" +
-      config::escaped(query.filter) + "'" +
-      (query.tenant == auth::kDefaultTenant ? "" : " --tenant " + config::escaped(query.tenant))};
+  return Error{"no stream keeps " + std::string(parts.empty() ? "" : "all of ") +
+               config::quoted(query.filter) + parts +
+               ". To keep its messages from now on: skald ctl stream add NAME " +
+               config::shell_word(query.filter) +
+               (query.tenant == auth::kDefaultTenant
+                    ? ""
+                    : " --tenant " + config::shell_word(query.tenant))};
 }
 
 Result<stream::Scan::Options> Histories::options_of(const Query& query,

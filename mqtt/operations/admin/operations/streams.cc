@@ -81,12 +81,35 @@ std::string properties_text(const PastMessage& message) {
                                       : std::string(whole_characters(text, kPayloadShown)) + "...";
 }
 
-/// RFC 4180.
-std::string csv_field(const std::string& text) {
-  if (text.find_first_of("\",\n\r") == text.npos) return text;
-  std::string field = "\"";
-  for (const char c : text) field.append(c == '"' ? 2 : 1, c);
-  return field + '"';
+/// True if a spreadsheet may compute a cell that begins with `text` (OWASP, "CSV Injection"). A
+/// number with a sign is no formula, if the text ends with it or one of `ends` follows.
+bool begins_formula(std::string_view text, std::string_view ends) {
+  constexpr std::string_view kSigns[] = {"=", "+", "-", "@", "＝", "＋", "－", "＠"};
+  text.remove_prefix(std::min(text.find_first_not_of(" \""), text.size()));
+  if (text.size() > 1 && (text[0] == '+' || text[0] == '-') && text[1] >= '0' && text[1] <= '9') {
+    double number = 0;
+    const char* const end = std::from_chars(text.begin() + 1, text.end(), number).ptr;
+    return end != text.end() && !ends.contains(*end);
+  }
+  return std::ranges::any_of(kSigns, [text](auto sign) { return text.starts_with(sign); });
+}
+
+/// RFC 4180, with an apostrophe before each formula. A spreadsheet that splits at `;` or tabs
+/// ignores our quotes, so for it a cell also begins after each of kBreaks. An apostrophe at such a
+/// place is doubled, so that a reader can restore the text.
+std::string csv_field(std::string_view text) {
+  constexpr std::string_view kBreaks = ";\t\n\r";
+  std::string field;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    const char c = text[at];
+    const bool needs_mark =
+        at == 0
+            ? std::string_view("'\t\n\r").contains(c) || begins_formula(text, "")
+            : kBreaks.contains(text[at - 1]) && (c == '\'' || begins_formula(text.substr(at), ";"));
+    if (needs_mark) field += '\'';
+    field.append(c == '"' ? 2 : 1, c);
+  }
+  return text.find_first_of("\",;\t\n\r") == text.npos ? field : '"' + field + '"';
 }
 
 /// `skald ctl` prints no control character but the line break, so those need Base64, too.
