@@ -18,7 +18,7 @@ class Counted(Guarded):
     has_admin = True
 
     def count(self, name):
-        return self.samples(f"skald_{name}_total ")[0]
+        return self.samples(f"skald_{name} ")[0]
 
 
 def entry(name):
@@ -44,10 +44,11 @@ def test_all_clients_of_a_user_come_back_at_once():
             one.send(connect(f"c{number}", 4, user_name="bob", password="sesame"))
         for one in clients:
             equal(one.next(30).reason, 0, "CONNACK")
-        until(lambda: broker.count("logins_remembered") >= 398, "each thread has compared once")
+        until(lambda: broker.count("logins_remembered_total") >= 398, "a comparison per thread")
 
 
 @OWN
+@measured
 def test_clients_that_have_gone_keep_nobody_waiting():
     with Counted("[auth]\nhash_threads = 2\n" + entry("bob")) as broker:
         broker.process.send_signal(signal.SIGSTOP)  # so all have gone before it reads them
@@ -57,9 +58,11 @@ def test_clients_that_have_gone_keep_nobody_waiting():
                 one.connect(("127.0.0.1", broker.port))
                 one.sendall(connect("x", 5, user_name=f"n{number}", password="no"))
         broker.process.send_signal(signal.SIGCONT)
-        quiet(broker.user("bob"))
-        compared = broker.count("login_failures")
-        check(compared < 60, f"bob has waited for {compared:.0f} clients that are gone")
+        with bounds.within(2, "bob gets in"):
+            quiet(broker.user("bob"))
+        until(lambda: broker.count("logins_waiting") == 0, "no login waits")
+        kept = broker.count("login_failures_total") + broker.count("logins_refused_busy_total")
+        check(kept < 150, f"{kept:.0f} of 300 logins stayed in the queue after their clients")
 
 
 @OWN
