@@ -11,7 +11,7 @@ from tests.wire.admin.chromium import Chromium
 from tests.wire.admin.page_steps import drawn, enter, keep, shows, submit
 from tests.wire.admin.served import Served
 from tests.wire.harness import OWN, folder, main, slow
-from tools.testbed import Node, check, equal, free_ports, until
+from tools.testbed import ROOT, Node, check, equal, free_ports, until
 from tools.testbed.server import Server
 
 HEAT = ("SELECT 'alarms/' || topic_level(topic, 2) AS topic, payload_json->>'$.celsius' AS celsius"
@@ -55,7 +55,7 @@ def test_from_dev_run_to_a_stream_a_chart_a_rule_and_a_sink():
         imitate_sources(os.path.abspath(Node.program), pathlib.Path(place))
         log, (port, admin) = pathlib.Path(place, "log"), free_ports(2)
         environment = {**os.environ, "PATH": f"{place}/bin:{os.environ['PATH']}",
-                       "SKALD_ADMIN__PORT": str(admin)}
+                       "PYTHONPATH": ROOT, "SKALD_ADMIN__PORT": str(admin)}
         with Server([f"{place}/dev", "run", "--port", str(port), "--data", "data"],
                     log_file=str(log), environment=environment):
             until(lambda: "listens on" in log.read_text(), "it serves", 60)
