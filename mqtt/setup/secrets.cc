@@ -29,7 +29,6 @@ constexpr std::string_view kOfKafka[] = {
     "client.id",        "client.rack",        "compression.codec", "compression.level",
     "compression.type", "enable.idempotence", "partitioner",       "request.timeout.ms"};
 
-bool has(std::string_view text, std::string_view part) { return text.contains(part); }
 bool is_path(std::string_view key) { return key.ends_with("_file") || key.ends_with("_dir"); }
 /// `pair` is "name=value" or "name: value".
 bool is_listed(std::span<const std::string_view> names, std::string_view pair) {
