@@ -8,13 +8,14 @@ import pty
 import re
 import select
 import subprocess
+import termios
 
 from tests.wire.admin.served import Served
 from tests.wire.harness import OWN, folder, main, slow
 from tests.wire.messages import store
 from tests.wire.nodes import node
 from tests.wire.streams.helpers import table
-from tools.testbed import PATIENCE, Node, check, ctl, equal, run, write_file
+from tools.testbed import PATIENCE, Node, check, ctl, equal, run, until, write_file
 from tools.testbed.damage import flip, largest
 
 FORMULAS = ["=1+1", "+A1", "-A1", "@SUM(A1)", "  =1+1", "-1+1", "-inf", "\uff1d1+1", '=A1&","',
@@ -32,7 +33,9 @@ def restored(cell):
 
 
 def is_formula(cell):
-    return re.match(r"\s*[-=+@\uff1d]", cell) and not re.match(r"[-+]\d[.\d]*(e-\d)?(,|$)", cell)
+    """With a wrong separator, a comma or the closing quote follows a number: no valid formula."""
+    is_number = re.match(r'[-+]\d[.\d]*(e-\d)?("?,|$)', cell)
+    return re.match(r"\s*[-=+@\uff1d]", cell) and not is_number
 
 
 @OWN
@@ -85,12 +88,12 @@ def test_advice_can_be_pasted_into_a_shell():
         said = run("node", "--port", "0", "--data", data)[2]
         equal(pasted(said, "`skald salvage ", " FILE`, and"), [data], "a damaged directory")
 
-        write_file(path + ".conf", "listener 1883 127.0.0.1\n")
+        write_file(path + ".conf", "listener 1883 127.0.0.1\nallow_anonymous true\n")
         said = run("import", path + ".conf", "-o", out)[2]
         equal(pasted(said, "skald node --config ", "\n"), [out], "import")
         os.makedirs(path + "/certificates")
         write_file(path + "/certificates/authority.pem", "")
-        said = run("cert", "--dir", path)[2]
+        said = run("cert", "--renew", "--dir", path)[2]
         equal(pasted(said, "use --dir ", "\n"), [path + "/certificates"], "cert")
 
 
@@ -110,8 +113,9 @@ def test_the_console_completes_no_id_that_holds_options():
 
             try:
                 read_until(b"> ")
+                until(lambda: not termios.tcgetattr(inner)[3] & termios.ECHO, "the editor reads")
                 os.write(terminal, b"client de\t!")
-                check(b"device" in (shown := read_until(b"!")), f"of {len(clients)} ids: {shown}")
+                check(b"vice" in (shown := read_until(b"!")), f"of {len(clients)} ids: {shown}")
             finally:
                 console.kill()
                 os.close(terminal)
