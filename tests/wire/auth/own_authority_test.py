@@ -117,7 +117,7 @@ def sink(kind, url):
     return f'[[sink]]\nname = "s"\nfilter = "a"\ntype = "{kind}"\nurl = "{url}"\n'
 
 
-LOGIN = '[auth]\nhttp_url = "https://{}/"\n'
+LOGIN = '[auth]\nhttp_url = "https://{}/"\nhttp_remember_s = 0\n'
 SQL = "sql_login = 'SELECT password FROM users WHERE name = ${{username}}'\n"
 BRIDGE = '[[bridge]]\nname = "b"\ntopics = ["a"]\ntls = true\n'
 OPERATORS = f'[admin]\n{ISSUER}login_jwks_url = "https://{{}}/"\n[auth]\n'

@@ -52,14 +52,14 @@ class Paired(Configured):
         for kind, keys in SINKS.items():
             tables[kind] = f'[[sink]]\nname = "{kind}"\ntype = "{kind}"\nfilter = "a"\n'
             tables[kind] += keys.format(nobody)
-        config = '[node]\nname = "node1"\n'
+        config = f'[node]\nname = "node1"\ndata_dir = "{self.path("data")}"\n'
         for user, table in tables.items():
             self.install(user, *pair)
             config += f'{table}\ncertificate_file = "{self.path(user)}.pem"\n'
             config += f'key_file = "{self.path(user)}.key"\n'
             if user in SERVERS:
                 config += f'bind = "127.0.0.1"\nport = {self.served[user]}\n'
-        super().__init__(config, place=self.place, data=True)
+        super().__init__(config, place=self.place)
         until(lambda: run("ctl", "--data", self.data, "health")[0] == 0, "the node answers")
 
     def install(self, user, certificate, key):
