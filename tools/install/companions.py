@@ -75,12 +75,10 @@ def install(program: str, root: str, prefix: str, *, with_library: bool) -> None
         file.parent.mkdir(parents=True, exist_ok=True)
         return file
 
-    def generated(what: str) -> str:
-        command = [sys.executable, str(HERE / "manual.py"), what, program]
-        return subprocess.check_output(command, text=True)
-
-    place("/usr/share/man/man1/skald.1").write_text(with_paths(generated("page"), prefix))
-    place("/usr/share/bash-completion/completions/skald").write_text(generated("completion"))
+    page = place("/usr/share/man/man1/skald.1")
+    completion = place("/usr/share/bash-completion/completions/skald")
+    subprocess.run([sys.executable, HERE / "manual.py", program, page, completion], check=True)
+    page.write_text(with_paths(page.read_text(), prefix))
     place("/usr/lib/systemd/system/skald.service").write_text(unit(prefix))
     if not (configuration := place("/etc/skald/skald.toml")).exists():
         configuration.touch(0o640)  # it will hold the hashes of passwords

@@ -1,7 +1,8 @@
-"""Generates the manual page or the bash completion from the program's own help.
+"""Generates the manual page and the bash completion from the program's own help.
 
-    python3 tools/install/manual.py page|completion PROGRAM
+    python3 tools/install/manual.py PROGRAM PAGE_FILE COMPLETION_FILE
 """
+import pathlib
 import re
 import subprocess
 import sys
@@ -130,14 +131,15 @@ def completion(commands):
 
 
 def main():
-    if len(sys.argv) != 3 or sys.argv[1] not in ("page", "completion"):
+    if len(sys.argv) != 4:
         sys.exit(__doc__)
-    program = sys.argv[2]
+    program = sys.argv[1]
     commands = list(walk(program))
     if len(commands) == 1:
         sys.exit(f"{program} --help names no commands; has the layout of CLI11 changed?")
     version = subprocess.check_output([program, "--version"], text=True).strip()
-    print(page(commands, version) if sys.argv[1] == "page" else completion(commands))
+    pathlib.Path(sys.argv[2]).write_text(page(commands, version) + "\n")
+    pathlib.Path(sys.argv[3]).write_text(completion(commands) + "\n")
 
 
 if __name__ == "__main__":

@@ -3,6 +3,7 @@
 import os
 import re
 import shlex
+import shutil
 import stat
 import subprocess
 import sys
@@ -81,12 +82,6 @@ def test_an_installation_serves_and_follows_its_prefix():
         equal(start, [f"{prefix}/bin/skald", "node", "--config", str(configuration)], "ExecStart")
         equal(check_first, [*start[:2], "--check", *start[2:]], "ExecReload")
 
-        configuration.write_text("# edited\n")
-        with Node(program=f"{prefix}/bin/skald") as running:
-            install(prefix)
-            running.client()
-        equal(configuration.read_text(), "# edited\n", "the configuration after an upgrade")
-
 
 @OWN
 def test_the_package_has_the_installed_files_and_its_cxx_library():
@@ -102,7 +97,16 @@ def test_the_package_has_the_installed_files_and_its_cxx_library():
         unit = Path(ROOT, "tools/install/skald.service").read_text()
         equal(Path(place, "package", UNIT).read_text(), unit, "the unit")
 
-        install("/usr", destination=f"{place}/installed")
+        # This one is an upgrade: it finds a configuration, and a program that is running.
+        for path in ("etc/skald", "usr/bin"):
+            os.makedirs(f"{place}/installed/{path}")
+        configuration = Path(place, "installed/etc/skald/skald.toml")
+        configuration.write_text("# edited\n")
+        with Node(program=shutil.copy(Node.program, f"{place}/installed/usr/bin/skald")) as old:
+            install("/usr", destination=f"{place}/installed")
+            old.client()
+        equal(configuration.read_text(), "# edited\n", "the configuration after an upgrade")
+        check_libraries(f"{place}/installed/usr")
         differences = files_in(f"{place}/package") ^ files_in(f"{place}/installed")
         by_debians_rules = {
             UNIT,
