@@ -24,12 +24,10 @@ def programs(options):
     """Meson's entries for the files that have such cases."""
     wanted = r"\bmain\((\{\*\*)?globals\(\)" if options.all else r"(?m)^@(harness\.)?measured$"
     for test in test_targets.introspect(options.build, "tests"):
-        if any(
-            re.search(wanted, pathlib.Path(file).read_text("utf-8"))
-            for file in test["cmd"][1:2]
-            if file.endswith(".py")
-        ):
-            yield test
+        match test["cmd"]:
+            case [_python, file, _skald] if file.endswith(".py"):
+                if re.search(wanted, pathlib.Path(file).read_text("utf-8")):
+                    yield test
 
 
 def run(test, options):

@@ -38,19 +38,19 @@ def outcome(client, patience):
 
 @OWN
 def test_all_clients_of_a_user_come_back_at_once():
-    with Counted("[auth]\nhash_threads = 2\n" + entry("bob")) as broker:
+    with Counted("[auth]\nhash_threads = 1\n" + entry("bob")) as broker:
         clients = [broker.socket(4) for _ in range(400)]
         for number, one in enumerate(clients):
             one.send(connect(f"c{number}", 4, user_name="bob", password="sesame"))
         for one in clients:
             equal(one.next(30).reason, 0, "CONNACK")
-        until(lambda: broker.count("logins_remembered_total") >= 398, "a comparison per thread")
+        until(lambda: broker.count("logins_remembered_total") == 399, "only one is compared")
 
 
 @OWN
 @measured
 def test_clients_that_have_gone_keep_nobody_waiting():
-    with Counted("[auth]\nhash_threads = 2\n" + entry("bob")) as broker:
+    with Counted("[auth]\nhash_threads = 1\n" + entry("bob")) as broker:
         broker.process.send_signal(signal.SIGSTOP)  # so all have gone before it reads them
         for number in range(300):
             with socket.socket() as one:

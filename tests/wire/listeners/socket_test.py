@@ -37,7 +37,7 @@ def test_packets_in_pieces(broker):
             in_pieces(client, publish("a/b", b"x" * size, 1, packet_id), 1, 5, 9)
             equal(client.next().type, 4, "PUBACK")
             waits.append(time.monotonic() - started)
-        note_waits(waits, f"{what} publishes")
+        note_waits(waits, f"publishes, {what}")
 
 
 @BOTH
