@@ -163,7 +163,7 @@ only_tests() {
   MESON_TESTTHREADS=${MESON_TESTTHREADS:-$((${TESTS_PER_CORE:-3} * parallel))} \
     BOOST_TEST_REPORT_LEVEL=short meson test -C "$dir" --print-errorlogs --timeout-multiplier 3 \
     --wrapper "'$PWD/tools/timed'" "$@" || status=$?
-  python3 tools/count_tests.py "$dir/meson-logs/testlog-timed.json" ${count_option:+"$count_option"} ||
-    status=1
+  python3 tools/count_tests.py "$dir/meson-logs/testlog-timed.json" \
+    ${count_option:+"$count_option"} || status=1
   return $status
 }
