@@ -98,6 +98,10 @@ BANS = [
         ["tests/wire/*", "tests/chaos/*", "tests/bench/*"], "drive time by ticks"),
     Ban("wire-sleep", r"\bsleep\s*\(", ["tests/wire/*.py"], ["tests/wire/harness.py"],
         "wait with until(); elapse() is for cases about time itself"),
+    Ban("timed-bound", r'\b(check|until)\([^,"]*(\.memory\(\)|\b(took|slowest|worst)\b\)?|'
+        r"(monotonic|perf_counter)\(\) - \w+)( - \w+)? <=? ",
+        [f"tests/{name}/*.py" for name in ("wire", "upgrade", "docs", "chaos")], [],
+        "count instead, or note the figure for the benchmark by tests/wire/bounds.py"),
     Ban("test-import", r"(?m)^\s*(from [\w.]+_test import|(from [\w.]+ )?import .*_test\b)",
         ["*.py"], [], "move what the files share into tools/testbed, or a module beside the tests"),
     Ban("import-path", r"\bsys\.path\b|\bfrom sys import .*\bpath\b|\baddsitedir\b", ["*.py"], [],

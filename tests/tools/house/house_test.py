@@ -126,6 +126,8 @@ REFUSED = [
     ("sleep", TEST, "usleep(10);\n"),
     ("sleep", TEST, "std::this_thread::sleep_for(a);\n"),
     ("wire-sleep", "tests/wire/a_test.py", "time.sleep(1)\n"),
+    ("timed-bound", "tests/wire/a_test.py", 'check(worst < 0.25, "slow")\n'),
+    ("timed-bound", "tests/chaos/a_test.py", 'check(node.memory() - before <= MB, "large")\n'),
     ("test-import", "tests/wire/a_test.py", "import os\nfrom tests.wire.b_test import fill\n"),
     ("test-import", "tests/bench/a.py", "from tests.wire import b_test, harness\n"),
     ("import-path", "tests/bench/a.py", "sys.path.insert(0, here)\n"),
