@@ -1,7 +1,7 @@
 cpp.check_header('protozero/pbf_reader.hpp', required: true)
 sink_lib = static_library('skald_sink',
   files('batcher.cc', 'partial_write.cc', 'rule_chains.cc', 'chart.cc',
-        'http_exchange.cc', 'json.cc', 'line_protocol.cc',
+        'http_exchange.cc', 'json.cc', 'json_edits.cc', 'line_protocol.cc',
         'message.cc', 'messages_table.cc', 'preview.cc', 'properties.cc', 'republisher.cc',
         'resend_log.cc', 'select.cc', 'shaper.cc', 'sink.cc', 'sparkplug_json.cc',
         'sql_functions.cc', 'times.cc', 'value.cc',

@@ -10,6 +10,7 @@
 #include "mqtt/access/auth/base64.h"
 #include "mqtt/connectors/sink/cbor_json.h"
 #include "mqtt/connectors/sink/json.h"
+#include "mqtt/connectors/sink/json_edits.h"
 #include "mqtt/connectors/sink/messages_table.h"
 #include "mqtt/connectors/sink/protobuf_json.h"
 #include "mqtt/connectors/sink/sparkplug_json.h"
@@ -154,51 +155,6 @@ void call_protobuf(sqlite3_context* result, int count, sqlite3_value** arguments
     give_json(result, types->json(bytes_of(arguments[0]), bytes_of(arguments[1])));
 }
 
-/// SQLite's json_set() and json_insert() recurse for each level of a path, which may come from a
-/// payload. So we check the paths, and then call the original in a connection that still has it.
-void edit_json(std::string sql, sqlite3_context* result, int count, sqlite3_value** arguments) {
-  constexpr int kMaxPathBytes = 4096;
-  int path_bytes = 0;
-  for (int i = 0; i < count; ++i) {
-    if (i % 2 == 1) path_bytes += sqlite3_value_bytes(arguments[i]);
-    // A bound value loses the subtype that marks it as JSON.
-    const bool is_json = i > 0 && sqlite3_value_subtype(arguments[i]) == kJsonSubtype;
-    sql.append(i == 0 ? "" : ",").append(is_json ? "json(?)" : "?");
-  }
-  if (path_bytes > kMaxPathBytes)
-    return sqlite3_result_error(result, "the paths to set or insert have over 4096 bytes", -1);
-  auto* const plain = static_cast<sqlite3*>(sqlite3_user_data(result));
-  sqlite3_stmt* call = nullptr;
-  int code = sqlite3_prepare_v2(plain, (sql + ")").c_str(), -1, &call, nullptr);
-  for (int i = 0; i < count && code == SQLITE_OK; ++i)
-    code = sqlite3_bind_value(call, i + 1, arguments[i]);
-  if (code == SQLITE_OK && sqlite3_step(call) == SQLITE_ROW) {
-    sqlite3_result_value(result, sqlite3_column_value(call, 0));
-    sqlite3_result_subtype(result, kJsonSubtype);
-  } else {
-    sqlite3_result_error(result, sqlite3_errmsg(plain), -1);
-  }
-  sqlite3_finalize(call);
-}
-
-int replace_json_edits(sqlite3* db, int flags) {
-  sqlite3* plain = nullptr;
-  int code =
-      sqlite3_open_v2(":memory:", &plain, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, nullptr);
-  if (code != SQLITE_OK) {
-    sqlite3_close(plain);
-    return code;
-  }
-  // From here on, `db` owns `plain`.
-  code = sqlite3_create_function_v2(
-      db, "json_set", -1, flags, plain, [](auto... all) { edit_json("SELECT json_set(", all...); },
-      nullptr, nullptr, [](void* own) { sqlite3_close(static_cast<sqlite3*>(own)); });
-  if (code != SQLITE_OK) return code;
-  return sqlite3_create_function(
-      db, "json_insert", -1, flags, plain,
-      [](auto... all) { edit_json("SELECT json_insert(", all...); }, nullptr, nullptr);
-}
-
 }  // namespace
 
 int add_sql_functions(sqlite3* db, ProtobufTypes* types) {
@@ -212,7 +168,7 @@ int add_sql_functions(sqlite3* db, ProtobufTypes* types) {
                                 call_own_function, nullptr, nullptr);
     if (code != SQLITE_OK) return code;
   }
-  if (const int code = replace_json_edits(db, kFlags | SQLITE_SUBTYPE); code != SQLITE_OK)
+  if (const int code = limit_json_edits(db, kFlags | SQLITE_SUBTYPE); code != SQLITE_OK)
     return code;
   return sqlite3_create_function(db, kProtobufFunction, 2, kFlags, types, call_protobuf, nullptr,
                                  nullptr);

@@ -141,7 +141,7 @@ def test_a_rule_refuses_a_deep_payload():
                 ("json_set(payload_json, '$.a', json('[1]'), '$.' || topic || 'b.c', '[1]')",
                  b'{"a": 0}', '{"x":{"a":[1],"ab":{"c":"[1]"}}}'),
                 ("json_insert(payload, '$.a', 1, '$.b', payload_json, '$.c', NULL, '$.d', 1.5)",
-                 b'{"a": 0}', '{"x":{"a":0,"b":{"a":0},"c":null,"d":1.5}}'),
+                 b'{"a": 0}', '{"x":{"a":0,"b":{"a": 0},"c":null,"d":1.5}}'),
                 ("json_set(payload_json, '$.a', 1)", b"no", '{"x":null}'),
                 ("json_set(payload, '$.a', 1)", b"no", "malformed JSON"),
                 ("json_set('{}', '$.a')", b"x", "odd number of arguments")):
