@@ -312,10 +312,14 @@ std::string common_name_of(const X509* certificate) {
   // X.501 begins a name at the root, but `openssl req -subj` keeps whichever order was typed. A
   // wrong guess would give all members of a group its name. Names joined by "+" have no order.
   if (begins_at_root) std::ranges::reverse(names);
-  if (names.size() > 1 && (begins_at_root == ends_at_root ||
-                           X509_NAME_ENTRY_set(names[0]) == X509_NAME_ENTRY_set(names[1])))
+  const auto text = [](const X509_NAME_ENTRY* one) {
+    return text_of(X509_NAME_ENTRY_get_data(one));
+  };
+  const bool differ = std::ranges::count(names, text(names[0]), text) != std::ssize(names);
+  if (differ && (begins_at_root == ends_at_root ||
+                 X509_NAME_ENTRY_set(names[0]) == X509_NAME_ENTRY_set(names[1])))
     return {};
-  return text_of(X509_NAME_ENTRY_get_data(names[0]));
+  return text(names[0]);
 }
 
 std::string fingerprint_of(const X509* certificate) {

@@ -55,6 +55,8 @@ Result<std::vector<Expiry>> check_own_chain(const config::ClusterOptions& cluste
   const std::string setting = "certificate_file " + cluster.certificate_file;
   X509* const own = SSL_CTX_get0_certificate(context);
   if (const std::string found = common_name_of(own); found != common_name) {
+    if (found.empty())
+      return Error{setting + ": has no common name, or common names in an unclear order"};
     return Error{setting + ": its common name is \"" + found + "\", expected \"" + common_name +
                  "\": [cluster] env and [node] name must be those that `skald cert` was given"};
   }

@@ -3,11 +3,12 @@
 from tests.wire.certificates import KEY, Authority
 from tests.wire.harness import OWN, folder, main
 from tests.wire.listeners.transports import TlsClient, tls_listener
-from tools.testbed import Configured, ask, equal, run, write_file
+from tools.testbed import Configured, ask, check, equal, run, write_file
 
 # In the order of the certificate's bytes. RFC 4514 writes the reverse.
 CLEAR = (
     "/CN={}",
+    "/CN={0}/CN={0}",
     "/CN={}/O=Example/C=DE",
     "/C=DE/CN={}/O=Example",
     "/DC=org/DC=example/CN=Users/CN={}",
@@ -66,8 +67,11 @@ def test_the_name_of_a_node():
                 f'certificate_file = "{certificate}"\nkey_file = "{key}"\n'
                 f'authority_file = "{authority.file}"\n',
             )
-            if run("node", "--check", "--config", config)[0] == 0:
+            code, _, said = run("node", "--check", "--config", config)
+            if code == 0:
                 taken.append(subject)
+            else:
+                check("common names in an unclear order" in said, said)
         equal(taken, list(CLEAR))
 
 
