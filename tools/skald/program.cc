@@ -17,6 +17,7 @@
 #include "actors/net/certificates.h"
 #include "actors/net/listeners.h"
 #include "actors/net/node_certificates.h"
+#include "actors/net/tls_files.h"
 #include "actors/node/node.h"
 #include "actors/process/allocator.h"
 #include "actors/process/capacity.h"
@@ -191,8 +192,16 @@ skald::actors::Supervision supervision() {
 /// Reads the TLS files as a start does, and prints their warnings.
 skald::Status check_tls_files(const skald::config::Options& options) {
   namespace net = skald::actors::net;
-  const auto warnings = net::check_listeners(options);
+  auto warnings = net::check_listeners(options);
   if (!warnings) return warnings.error();
+  const auto check_authorities = [&warnings](std::string_view setting, const std::string& file) {
+    if (file.empty()) return;
+    if (const auto readable = net::check_readable(setting, file); !readable)
+      warnings->push_back(readable.error().message + "; no server can be trusted without it");
+  };
+  check_authorities("[auth] http_ca_file", options.auth.http_ca_file);
+  for (const auto& one : options.bridges) check_authorities("[[bridge]] ca_file", one.ca_file);
+  for (const auto& one : options.sinks) check_authorities("[[sink]] ca_file", one.ca_file);
   for (const std::string& line : *warnings)
     std::fprintf(stderr, "warning: %s\n", skald::config::escaped(line).c_str());
   const auto of_cluster = net::load_node_certificates(

@@ -5,6 +5,7 @@ Skald runs in a mount namespace, in which the system trusts an authority of the 
 
 import http.server
 import os
+import pathlib
 import queue
 import shutil
 import socketserver
@@ -16,7 +17,7 @@ import threading
 from tests.wire.admin.persons import ISSUER
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, folder, main, slow
-from tools.testbed import LONG, Configured, Node, Skip, equal, free_ports
+from tools.testbed import LONG, Configured, Node, Skip, check, equal, free_ports, run
 from tools.testbed.packets import connect, publish
 
 
@@ -210,6 +211,20 @@ def test_links_between_nodes():
                 )
                 with machine.node(config, wait=False):
                     equal(far.trusted.get(timeout=LONG), expected, file)
+
+
+@OWN
+def test_check_names_a_missing_file_of_authorities():
+    for table in (
+        '[auth]\nhttp_url = "https://localhost/"\nhttp_ca_file',
+        '[[bridge]]\nname = "b"\naddress = "mqtts://localhost"\ntopics = ["t"]\nca_file',
+        '[[sink]]\nname = "s"\nfilter = "t"\ntype = "http"\nurl = "https://localhost/"\nca_file',
+    ):
+        with folder() as place:
+            config = pathlib.Path(place, "node.toml")
+            config.write_text(f'{table} = "mistyped.pem"\n')
+            code, _, said = run("node", "--check", "--config", config)
+            check(code == 0 and "mistyped.pem" in said, f"{table}: exit code {code}, {said}")
 
 
 if __name__ == "__main__":
