@@ -12,6 +12,7 @@
 
 #include <absl/functional/function_ref.h>
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <span>
