@@ -16,7 +16,8 @@ jobs:
       matrix:
         command: >-
           ${{ fromJSON(github.event_name == 'schedule'
-          && '["./dev asan", "./dev tsan", "./dev sabotage", "./dev upgrade"]'
+          && '["./dev asan", "./dev tsan", "./dev sabotage", "./dev upgrade",
+          "./dev bench bounds"]'
           || '[".ci/run static", ".ci/run program", ".ci/run cores"]') }}
     name: ${{ matrix.command }}
     runs-on: ubuntu-24.04
