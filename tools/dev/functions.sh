@@ -37,8 +37,9 @@ python_as_root() {
 # too_old WANTED FOUND: ends with the advice on how to get the toolchain.
 too_old() {
   fail "Skald needs $1, but $2.
-   Put it first on your path, or run ./dev toolchain. That installs GCC 16, Python 3.15 and
-   Node.js 26 in build-toolchain/, from conda-forge. It needs micromamba."
+   Put a newer one first on your path, or run ./dev toolchain. That installs GCC 16, Python 3.15
+   and Node.js 26 in build-toolchain/, from conda-forge. It needs micromamba.${CXX:+
+   The variable CXX chooses the compiler, so change or unset it, too.}"
 }
 
 # need_version NAME PROGRAM LEAST

@@ -38,7 +38,7 @@ The configuration of the service.
 The data directory of the service.
 .SH SEE ALSO
 The guides and the reference in
-.IR /usr/share/doc/skald/docs ."""
+\\fI/usr/share/doc/skald/docs\\fR."""
 COMPLETION = """# Bash completion for skald(1), generated from its help.
 _skald() {
   local -A commands=(%s
