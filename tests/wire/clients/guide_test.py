@@ -227,6 +227,7 @@ def test_one_empty_node(mqtt_port, topic):
 
 @slow
 @OWN
+@from_registries
 def test_guide_fixture_gives_each_test_a_node_and_ends_it():
     def pytest(**variables):
         return subprocess.run([python, "-m", "pytest", "-q", "-W", "error::ResourceWarning"],
