@@ -217,7 +217,7 @@ def test_links_between_nodes():
 def test_check_names_a_missing_file_of_authorities():
     for table in (
         '[auth]\nhttp_url = "https://localhost/"\nhttp_ca_file',
-        '[[bridge]]\nname = "b"\naddress = "mqtts://localhost"\ntopics = ["t"]\nca_file',
+        '[[bridge]]\nname = "b"\naddresses = ["h"]\ntls = true\ntopics = ["t"]\nca_file',
         '[[sink]]\nname = "s"\nfilter = "t"\ntype = "http"\nurl = "https://localhost/"\nca_file',
     ):
         with folder() as place:
