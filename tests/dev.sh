@@ -40,7 +40,7 @@ cmd_tsan() {
 # Compiles each source by itself, which also finds includes that are missing.
 cmd_clang() {
   need @check
-  CXX=clang++-22 setup build-clang -Dunity=off
+  setup_clang build-clang -Dunity=off
   compile_in build-clang
 }
 

@@ -6,7 +6,7 @@ cmd_fuzz() {
   local seconds=${1:-60} folder=build-fuzz/tests/fuzz target entropic
   [ $# = 0 ] || shift
   need @check libclang-rt-22-dev
-  CXX=clang++-22 setup build-fuzz -Dfuzz=true -Doptimization=1
+  setup_clang build-fuzz -Dfuzz=true -Doptimization=1
   compile_in build-fuzz fuzz
   [ $# != 0 ] || set -- tests/fuzz/*_fuzz.cc
   for target; do

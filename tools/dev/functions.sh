@@ -117,6 +117,13 @@ setup() {
   echo "$*" >"$dir/dev-options"
 }
 
+# The same for clang. It and clang-tidy would take Debian's C++ library, so name that of GCC 16.
+setup_clang() {
+  local libgcc
+  libgcc=$(c++ -print-libgcc-file-name)
+  CXX="clang++-22 '--gcc-install-dir=${libgcc%/*}'" setup "$@"
+}
+
 # Brings the description of the build in build/ up to date, so that its plans can be read.
 reconfigure() {
   local said
