@@ -33,11 +33,14 @@ foreach name, kind : kinds
     # an empty library makes the header, and the others look into that library's folder.
     maker = static_library(name, 'empty.cc', cpp_pch: 'headers/libraries.h', dependencies: unit,
       build_by_default: false)
+    # Units include this empty file, so they are compiled after the header, and again when it
+    # changes. -fpch-deps would do the latter, but keeps ccache from storing them.
     made = custom_target(name + '_made', input: maker, output: name + '_made.h',
       command: ['touch', '@OUTPUT@'])
     unit = declare_dependency(dependencies: unit, sources: made,
       include_directories: maker.private_dir_include(),
-      compile_args: ['-fpch-preprocess', '-fpch-deps', '-include', 'libraries.h', kj_equality])
+      compile_args: ['-fpch-preprocess', '-include', 'libraries.h', '-include', made.full_path(),
+                     kj_equality])
   else
     unit = declare_dependency(dependencies: unit, compile_args: kj_equality)
   endif
