@@ -255,7 +255,7 @@ void Monitor::note_drops(const std::string& name, const admin::TenantSummary& be
   };
   using enum EventKind;
   constexpr std::nullopt_t none = std::nullopt;
-#define SKALD_X(reason, event, names_receiver) \
+#define SKALD_X(reason, ground, event, names_receiver) \
   note(mqtt::Drop::reason, #reason, event, names_receiver);
   SKALD_DROP_REASONS(SKALD_X)
 #undef SKALD_X

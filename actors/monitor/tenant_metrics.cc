@@ -131,7 +131,7 @@ void add_tenant(const std::string& name, const admin::TenantSummary& tenant, Fam
   const Labels labels{{"tenant", name}};
   out.add(labels, tenant_stats(tenant));
   out.add(labels, own_client_stats(tenant));
-  for (const auto& [reason, label] : mqtt::kDropReasons) {
+  for (const auto& [reason, label, ground] : mqtt::kDropReasons) {
     out.add({{"tenant", name}, {"reason", label}},
             {{"skald_messages_dropped_total",
               "messages that did not reach a receiver; each is counted on one node",

@@ -1,7 +1,7 @@
 // The reasons for which a message is dropped, and the counters of such drops.
 //
 // Each drop is counted under one reason, on one node of the cluster. The monitor derives every sum,
-// metric and event from this list. docs/reference/metrics.md explains the reasons.
+// metric and event from this list. docs/reference/principles.md explains the reasons.
 #pragma once
 
 #include <array>
@@ -14,33 +14,43 @@
 
 namespace skald::mqtt {
 
-/// X(reason, its broker::EventKind or none, whether the event names the most affected receiver).
-/// The reason's name is also its label. Nothing stores or sends its number.
-#define SKALD_DROP_REASONS(X)                  \
-  X(queue_full, overflowed, true)              \
-  X(set_aside, none, false)                    \
-  X(inbox_full, overflowed, true)              \
-  X(group_full, overflowed, true)              \
-  X(fan_out, overflowed, false)                \
-  X(qos0_slow, qos0_dropped, false)            \
-  X(too_large, oversize_packet_dropped, false) \
-  X(expired, expired, false)                   \
-  X(not_authorized, no_sub_permission, false)  \
-  X(oldest, overflowed, false)                 \
-  X(session_replaced, none, false)             \
-  X(by_client, none, false)                    \
-  X(no_member, none, false)                    \
-  X(link_full, none, false)                    \
-  X(leader_changed, none, false)               \
-  X(unreadable, none, false)                   \
-  X(in_doubt, none, false)                     \
-  X(max_deliveries, none, false)               \
-  X(rejected, none, false)                     \
-  X(purged, none, false)                       \
-  X(ended, none, false)                        \
-  X(by_bridge, none, false)                    \
-  X(without_fields, none, false)               \
-  X(denied, none, false)
+/// Why P1 allows a drop. Lack of room is no ground: with the default settings, Skald refuses the
+/// publish instead.
+enum class Ground : std::uint8_t {
+  asked,     ///< by a setting that is off by default, a command, the publisher or the receiver
+  demanded,  ///< by MQTT
+  revoked,   ///< the receiver has no right to the message
+  ended,     ///< the receiver's session has ended, or ends because of the drop
+  qos0,      ///< the receiver would have got the message with QoS 0, which P1 does not cover
+};
+
+/// X(reason, its Ground, its broker::EventKind or none, whether the event names the most affected
+/// receiver). The reason's name is also its label. Nothing stores or sends its number.
+#define SKALD_DROP_REASONS(X)                            \
+  X(queue_full, ended, overflowed, true)                 \
+  X(set_aside, asked, none, false)                       \
+  X(inbox_full, asked, overflowed, true)                 \
+  X(group_full, asked, overflowed, true)                 \
+  X(fan_out, asked, overflowed, false)                   \
+  X(qos0_slow, qos0, qos0_dropped, false)                \
+  X(too_large, demanded, oversize_packet_dropped, false) \
+  X(expired, asked, expired, false)                      \
+  X(not_authorized, revoked, no_sub_permission, false)   \
+  X(oldest, asked, overflowed, false)                    \
+  X(session_replaced, ended, none, false)                \
+  X(by_client, asked, none, false)                       \
+  X(no_member, qos0, none, false)                        \
+  X(link_full, ended, none, false)                       \
+  X(leader_changed, qos0, none, false)                   \
+  X(unreadable, revoked, none, false)                    \
+  X(in_doubt, demanded, none, false)                     \
+  X(max_deliveries, asked, none, false)                  \
+  X(rejected, asked, none, false)                        \
+  X(purged, asked, none, false)                          \
+  X(ended, ended, none, false)                           \
+  X(by_bridge, asked, none, false)                       \
+  X(without_fields, asked, none, false)                  \
+  X(denied, asked, none, false)
 
 #define SKALD_X(reason, ...) reason,
 enum class Drop : std::uint8_t { SKALD_DROP_REASONS(SKALD_X) };
@@ -49,8 +59,9 @@ enum class Drop : std::uint8_t { SKALD_DROP_REASONS(SKALD_X) };
 struct DropReason {
   Drop reason;
   const char* label;
+  Ground ground;
 };
-#define SKALD_X(reason, ...) {Drop::reason, #reason},
+#define SKALD_X(reason, ground, ...) {Drop::reason, #reason, Ground::ground},
 inline constexpr DropReason kDropReasons[] = {SKALD_DROP_REASONS(SKALD_X)};
 #undef SKALD_X
 

@@ -12,7 +12,7 @@ namespace skald::actors::drops_test {
 BOOST_AUTO_TEST_SUITE(drops)
 
 BOOST_AUTO_TEST_CASE(each_reason_is_in_each_sum) {
-  for (const auto& [reason, label] : mqtt::kDropReasons) {
+  for (const auto& [reason, label, ground] : mqtt::kDropReasons) {
     BOOST_TEST_INFO_SCOPE(label);
     admin::NodeSummary summary;
     admin::TenantsBefore before;

@@ -89,13 +89,15 @@ topics = ["# out 1 up/ small/", "# in 1 small/ down/"]
 
 
 @OWN
-def test_every_reason_is_documented():
-    with open(os.path.join(ROOT, "docs/reference/metrics.md"), encoding="utf-8") as file:
-        section = file.read().partition("## Dropped messages")[2].partition("\n## ")[0]
+def test_every_reason_is_documented_with_its_ground():
+    with open(os.path.join(ROOT, "docs/reference/principles.md"), encoding="utf-8") as file:
+        rows = sorted(re.findall(r"^\| `(\w+)` \| (\w+) \|", file.read(), re.M))
+    with open(os.path.join(ROOT, "mqtt/state/drops.h"), encoding="utf-8") as file:
+        equal(rows, sorted(re.findall(r"^  X\((\w+), (\w+),", file.read(), re.M)))
     with Site(1) as site:
         site.node.client().close()
         reasons = until(lambda: list(by_reason(site)), "the metrics of the tenant")
-    equal(sorted(re.findall(r"^\| `(\w+)` \|", section, re.M)), sorted(reasons))
+    equal([reason for reason, _ in rows], sorted(reasons))
 
 
 if __name__ == "__main__":
