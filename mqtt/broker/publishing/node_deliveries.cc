@@ -55,7 +55,7 @@ std::uint32_t NodeDeliveries::put_on_channels(std::uint64_t publish) {
     if (sender_.add(run.to, run.tenant, pending.items(run), run.count, publish, run.qos0)) {
       ++taken;
       period_.add(pending.items(run).size());
-    } else {
+    } else if (run.qos0 || publish == 0 || !refuse(publish, run.to)) {
       dropped_ += run.count;
       loop_.stats.of(run.tenant).traffic.dropped[mqtt::Drop::link_full] += run.count;
       loop_.workspace.symptoms.add(
@@ -66,6 +66,18 @@ std::uint32_t NodeDeliveries::put_on_channels(std::uint64_t publish) {
   }
   pending.clear();
   return taken;
+}
+
+/// Refuses a publish for which the channel has no room, because the clean sessions at `to` would
+/// miss it unawares. Returns false if those have ended, or if the publish cannot be refused.
+bool NodeDeliveries::refuse(std::uint64_t publish, LivenessEpoch to) {
+  if (!std::ranges::contains(sender_.epochs(), to)) return false;
+  open_.await(publish);
+  const bool is_refused = open_.give_up(
+      publish, refusal("the publish has timed out: too many bytes wait for a subscriber's node",
+                       Refusal::Kind::timeout));
+  if (!is_refused) open_.answered(publish);
+  return is_refused;
 }
 
 /// Traces messages that were dropped because the other node's channel was full, or its liveness

@@ -19,7 +19,8 @@
 // While more than `publisher_credit` bytes from other nodes wait for this node's other loops, no
 // acks are sent. That puts back-pressure on the sending nodes.
 //
-// Messages that a full channel refuses are dropped and counted.
+// If a channel has no room, a publish of QoS 1 or 2 is refused. Any other message is dropped and
+// counted.
 #pragma once
 
 #include <cstdint>
@@ -85,6 +86,7 @@ class NodeDeliveries final : public ReceiverKind {
   };
 
   std::uint32_t put_on_channels(std::uint64_t publish);
+  bool refuse(std::uint64_t publish, LivenessEpoch to);
   void trace_dropped(std::string_view items);
   void resume_publishers();
   bool hand_out(const wire::DeliveryBatch& batch);

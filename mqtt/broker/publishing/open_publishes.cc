@@ -77,11 +77,11 @@ void OpenPublishes::answered(std::uint64_t id, const PublishOutcome& outcome) {
 }
 
 /// A message that would be repeated anyway keeps waiting, so that it is not stored twice.
-bool OpenPublishes::give_up(std::uint64_t id, std::string_view holder) {
+bool OpenPublishes::give_up(std::uint64_t id, RefusalRef why) {
   const Open& open = open_.at(id);
   const auto* ack = std::get_if<DeferredAck>(&open.completion);
   if (open.comes_again || (ack != nullptr && ack->accepted != 0)) return false;
-  answered(id, ack == nullptr || ack->ticket ? PublishOutcome::refused(timeout_of(holder))
+  answered(id, ack == nullptr || ack->ticket ? PublishOutcome::refused(std::move(why))
                                              : PublishOutcome{});
   return true;
 }

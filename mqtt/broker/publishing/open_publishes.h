@@ -38,7 +38,10 @@ class OpenPublishes {
   void answered(std::uint64_t id, const PublishOutcome& outcome = {});
   /// Stops waiting for one overdue answer, which counts as a refusal unless the publish needs no
   /// ack. Returns false, and keeps waiting, for a publish that never times out.
-  bool give_up(std::uint64_t id, std::string_view holder);
+  bool give_up(std::uint64_t id, RefusalRef why);
+  bool give_up(std::uint64_t id, std::string_view holder) {
+    return give_up(id, timeout_of(holder));
+  }
   /// Stops reading the publisher until the publish is settled.
   void pause_publisher(std::uint64_t id, session::Session& publisher, dispatch::PauseReason reason);
 

@@ -103,8 +103,10 @@ Verdict PublishAdmission::judge_transit(const Demand& demand) {
   const std::uint64_t copies = demand.queue_bytes - demand.publication.size_bytes();
   const std::uint64_t share = parts_.appends.transit_share(tenant);
   if (copies > share) {
-    return Verdict::refuse(refusal_by("transit_memory for copies to queues", tenant_holder(tenant),
-                                      loop_.transit_memory.held() == 0));
+    // A delayed message has been acknowledged, so it waits for more memory or fewer queues.
+    return Verdict::refuse(
+        refusal_by("transit_memory for copies to queues", tenant_holder(tenant),
+                   loop_.transit_memory.held() == 0 && !demand.rules.comes_again));
   }
   return {loop_.accounts.under_way(tenant).disk + copies > share ? Verdict::Step::wait
                                                                  : Verdict::Step::admit};

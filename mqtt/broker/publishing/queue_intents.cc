@@ -172,13 +172,19 @@ void QueueIntents::move(const WorkRef& work, const queue::Transfer& transfer, st
                           std::string(queue::name_in(transfer.queue)));
   }
   ++work->calls;
-  calls_.call(transfer.tenant, target->queue, std::move(append),
-              [this, work, claim](const queue::Answer& answer) {
-                const bool is_refused = answer.refuses && !answer.left_out.empty();
-                if (answer.result == queue::Answer::Result::done && !is_refused)
-                  work->settle.add(claim, Outcome::done);
-                answered(*work);
-              });
+  const auto moved = [this, work, claim, tenant = transfer.tenant, id = target->queue,
+                      qos = message.info.qos](const queue::Answer& answer) {
+    const bool is_left_out = !answer.left_out.empty();
+    if (answer.result == queue::Answer::Result::done && !(is_left_out && answer.refuses)) {
+      work->settle.add(claim, Outcome::done);
+      if (is_left_out) {
+        loop_.stats.dropped(mqtt::Drop::group_full, tenant, queue::name_in(id), qos,
+                            "the queue is full, and drops a message from another queue");
+      }
+    }
+    answered(*work);
+  };
+  calls_.call(transfer.tenant, target->queue, std::move(append), moved);
 }
 
 }  // namespace skald::broker
