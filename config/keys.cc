@@ -208,6 +208,10 @@ constexpr Key kKeys[] = {
    "drop a message of a persistent session after this many connections (at least 3) have ended "
    "without acknowledging it; 0 = never",
    {}, kReload},
+  {"mqtt", "acknowledge_denied", in<kMqtt, &M::acknowledge_denied>, 0, 0, "",
+   "acknowledge and drop a denied MQTT 3 publish of QoS 1 or 2, as Mosquitto does; false = close "
+   "the connection without an ack, from level 5 on",
+   {}, kReload},
   {"mqtt", "max_filters_per_subscribe", in<kMqtt, &M::max_filters_per_subscribe>, 1, 65535, "",
    "topic filters in one SUBSCRIBE or UNSUBSCRIBE", {}, kReload},
   {"mqtt", "max_subscriptions", in<kMqtt, &M::max_subscriptions>, 1, 10'000'000, "",

@@ -124,6 +124,7 @@ struct MqttOptions {
   std::uint64_t max_group_bytes = 256 << 20;
   std::uint32_t v3_session_expiry_s = 60 * 86'400;
   std::uint32_t set_aside_after = 0;
+  bool acknowledge_denied = false;
   std::uint32_t max_filters_per_subscribe = 10'000;
   std::uint32_t max_subscriptions = 10'000;
   std::uint64_t write_buffer_high = 1 << 20;

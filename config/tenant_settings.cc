@@ -46,7 +46,7 @@ constexpr TenantRow kRows[kTenantKeys] = {
   {"MaxTopicFiltersPerInbox", false, 1, kMost32, {kMost32, 1000, 100}, kYes,
    "subscriptions of a session; further ones get 0x97"},
   {"MsgPubPerSec", false, 0, kMost32, {0, 100, 200}, kYes,
-   "publishes of a client per second; a client above it is disconnected with 0x96; 0 = no limit"},
+   "publishes of a client per second; a faster client is slowed down; 0 = no limit"},
   {"ReceivingMaximum", false, 1, 65535, {65535, 100, 200}, kYes,
    "QoS 1 and 2 messages that a client may have in flight to the broker"},
   {"InBoundBandWidth", false, 0, kMost, {0, 0, 524'288}, kYes,

@@ -24,6 +24,7 @@ inline constexpr const char* kOldLevelAdvice =
 /// feature when kOldestLevel reaches its level. New fields of a format use Fields::since().
 enum class Feature : std::uint8_t {
   bridge_psk,
+  closes_for_loss,  ///< a denied MQTT 3 publish, or a clean session's overflow, ends the connection
   file_defaults,    ///< a merge remembers the keys that a file sets to their defaults
   foreign_hashes,   ///< stored users with the password hashes of other programs
   journal_erasure,  ///< `erase` cleans the journal
@@ -61,6 +62,8 @@ constexpr FeatureRule rule_of(Feature feature) {
       return {4, "a tenant's token can erase once the cluster has level 4; ask its operator"};
     case Feature::until_end:
       return {4, "--until-end needs level 4; see `skald ctl level`"};
+    case Feature::closes_for_loss:
+      return {5};
     case Feature::file_defaults:
     case Feature::journal_erasure:
     case Feature::journal_surplus:

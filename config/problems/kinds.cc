@@ -305,6 +305,13 @@ constexpr KindInfo kKinds[] = {
    "Publishers wait for this receiver, so their other subscribers get messages late.",
    "`skald ctl client ID` shows its subscriptions and its backlog.",
    "Narrow its filters, give it a faster link or more workers, or disconnect it."},
+  {Kind::publishes_denied, "publishes_denied", Severity::error, events(1),
+   "a client id, or the role of many",
+   "A client of MQTT 3 is disconnected for a denied publish. If it repeats that after each "
+   "reconnect, none of its later messages arrive.",
+   "`skald ctl denials` and `skald ctl may` name the rule.",
+   "Correct the role, or the client's topic. With `mqtt.acknowledge_denied`, Skald drops such "
+   "messages instead."},
   {Kind::access_denied, "access_denied", Severity::warning, events(1),
    "a client id, or the role of many",
    "Messages do not arrive, and clients of MQTT 3 are not told why.",
@@ -312,7 +319,7 @@ constexpr KindInfo kKinds[] = {
    "Give the user that right, or correct the client's topic."},
   {Kind::messages_lost, "messages_lost", Severity::error, {.events = 10, .subjects = 1},
    "the cause, such as a role",
-   "Acknowledged messages are lost: MQTT 3 cannot refuse a denied publish, a session has lost the "
+   "Acknowledged messages are lost: denied publishes of MQTT 3 get acks, a session has lost the "
    "right to its waiting messages, or a sink finds nothing to write.",
    "`skald ctl denials` and `skald ctl may` name the rule; for a sink, see `skald ctl sinks`.",
    "Correct the role, the clients' topics or the sink; `skald ctl journal` has the last changes."},

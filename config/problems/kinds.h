@@ -70,6 +70,7 @@ enum class Kind : std::uint8_t {
   client_id_shared,
   client_stalled,
   receiver_slow,
+  publishes_denied,
   access_denied,
   // messages
   messages_lost,

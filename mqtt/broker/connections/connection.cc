@@ -224,6 +224,7 @@ void Connection::set_aside(std::string_view rest) {
   scan_ = 0;
   if (input_.empty() && input_.capacity() > 256) input_ = {};
   if (!session_.publish_blocked()) return;
+  if (session_.is_too_fast()) rest();
   session_.receive_past_block(input_, scan_, loop().now_ms);
   read_on();
 }
@@ -347,7 +348,14 @@ bool Connection::rested() {
     writing_ = false;
     loop().dispatch.mark_dirty(session_);
   }
-  return !read_enough_ && !sent_enough_ && !postponed_;
+  if (session_.is_too_fast()) {
+    const mqtt::TimeMs since_ms = session_.blocked_ms();  // operators see it as one wait
+    session_.end_rate_pause();
+    host_.new_burst();
+    released();
+    session_.set_blocked_ms(since_ms);
+  }
+  return !read_enough_ && !sent_enough_ && !postponed_ && !session_.is_too_fast();
 }
 
 // -- bytes to the client
@@ -379,6 +387,10 @@ void Connection::flush() {
   if (!reading_ && !ended_early_ && phase_ == Phase::open && session_.publish_blocked())
       [[unlikely]]
     read_on();
+  // The session may have closed by itself, while its client does not read.
+  if (writing_ && phase_ == Phase::open && session_.state() == Session::State::closed &&
+      !processing_) [[unlikely]]
+    return linger();
   if (writing_ || (session_.is_output_held() && session_.state() == Session::State::connected))
     return count_output();
   const std::uint64_t rate = phase_ == Phase::open ? session_.limits().bytes_out_per_second : 0;
@@ -437,6 +449,12 @@ void Connection::close(codec::ReasonCode reason, End end, const char* why,
                        std::string_view server) {
   session_.close(reason, end, why, server);
   if (!processing_) linger();
+}
+
+void Connection::close_after_acks(codec::ReasonCode reason, End end, const char* why,
+                                  std::optional<std::uint32_t> ticket) {
+  session_.close_after_acks(reason, end, why, ticket);
+  if (session_.state() == Session::State::closed && !processing_) linger();
 }
 
 void Connection::displace() {

@@ -82,6 +82,9 @@ class Connection : public LoopClient, public TimingWheel::Timer {
   /// Sends DISCONNECT with `reason` (v5), flushes, and ends the connection.
   void close(codec::ReasonCode reason, session::End end, const char* why = "",
              std::string_view server = {});
+  /// The same for a refusal; see Session::close_after_acks().
+  void close_after_acks(codec::ReasonCode reason, session::End end, const char* why,
+                        std::optional<std::uint32_t> ticket = {});
   /// Closes the connection because the HTTP service has not answered a packet's permission check.
   /// The packet gets no ack, so the client sends it again.
   void close_without_rights();
@@ -98,8 +101,8 @@ class Connection : public LoopClient, public TimingWheel::Timer {
   /// Unregisters the connection and tells the transport, which may destroy this object. Called
   /// once, at the end of the round in which Connections::mark_closed() was called.
   void end();
-  /// Called each tick while the connection waits for bandwidth, for the lease, or for room in the
-  /// admission queue. Returns true when the wait is over.
+  /// Called each tick while the connection waits for bandwidth, for its rate of publishes, for the
+  /// lease, or for room in the admission queue. Returns true when the wait is over.
   bool rested();
   /// Handles the connection's timer. Depending on the state, it times out or retries the CONNECT,
   /// checks the keep alive and the login's expiry, or ends the wait of a closing connection.

@@ -322,7 +322,7 @@ void Connection::rights_known() {
 }
 
 void Connection::close_without_rights() {
-  close(codec::ReasonCode::server_busy, End::server_busy, kNoAnswerAboutRights);
+  close_after_acks(codec::ReasonCode::server_busy, End::server_busy, kNoAnswerAboutRights);
 }
 
 }  // namespace skald::broker

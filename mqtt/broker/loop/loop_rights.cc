@@ -3,6 +3,7 @@
 #include <memory>
 #include <vector>
 
+#include "config/base/release.h"
 #include "config/base/utf8.h"
 #include "config/keys.h"
 #include "config/problems/kinds.h"
@@ -216,12 +217,27 @@ std::string LoopRights::cause_of_denial(LoopClient& client, const char* why) con
   return policy.roles.empty() ? "rules in files" : "role " + std::string(policy.roles);
 }
 
-void LoopRights::report_loss(LoopClient& client, std::string_view topic, const char* why) {
-  const std::string_view tenant = client.identity()->tenant;
-  ++loop_.stats.of(tenant).traffic.dropped[mqtt::Drop::denied];
-  loop_.workspace.symptoms.add(problem::Kind::messages_lost, tenant,
-                               {client.client_id(), cause_of_denial(client, why)},
-                               [&] { return "it may not publish to " + problem::shown(topic); });
+bool LoopRights::acks_denied(LoopClient& client, std::string_view topic, const char* why) {
+  const session::Session& session = client.session();
+  const std::string cause = cause_of_denial(client, why);
+  // Each Mosquitto bridge tells its state, for which few roles allow. It would never stay connected.
+  const bool acks = session.limits().acknowledge_denied ||
+                    session.unmounted(topic).starts_with(topic::kBridgeStates) ||
+                    !allows(loop_.node.shared.level(), Feature::closes_for_loss);
+  if (acks) ++loop_.stats.of(session.tenant()).traffic.dropped[mqtt::Drop::denied];
+  loop_.workspace.symptoms.add(
+      acks ? problem::Kind::messages_lost : problem::Kind::publishes_denied, session.tenant(),
+      {client.client_id(), cause}, [&] {
+        return "it may not publish to " + problem::shown(topic) +
+               (acks ? "" : " (" + config::escaped(cause) + ")");
+      });
+  return acks;
+}
+
+bool LoopRights::acks_reserved(const session::Session& session, std::string_view topic) {
+  LoopClient& client = LoopClient::of(session);
+  report_denial(client, Action::publish, topic, session::kReservedTopic);
+  return acks_denied(client, topic, session::kReservedTopic);
 }
 
 /// Some rights are known only while the client is connected. Its inbox then takes all that its

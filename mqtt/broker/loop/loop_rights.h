@@ -108,8 +108,10 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
   /// Counts, samples, logs and traces a denial. `why` is null if decide() has denied it.
   void report_denial(LoopClient& client, auth::Action action, std::string_view topic,
                      const char* why = nullptr);
-  /// Also counts the drop of a denied publish that is acknowledged, as in MQTT 3.
-  void report_loss(LoopClient& client, std::string_view topic, const char* why);
+  /// MQTT 3 can answer a denied publish of QoS 1 or 2 only by an ack, or by closing the connection
+  /// [MQTT-3.3.5-2]. Returns true for the ack, and reports the outcome as a drop or a problem.
+  bool acks_denied(LoopClient& client, std::string_view topic, const char* why);
+  bool acks_reserved(const session::Session& session, std::string_view topic) override;
   Denials& denials() { return denials_; }
   /// Asks the HTTP service whether the client may use the topics in its next packet. If the result
   /// is `goes_on`, the caller must wait for Connection::rights_known(), and then try again.

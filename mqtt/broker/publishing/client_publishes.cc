@@ -74,6 +74,21 @@ bool ClientPublishes::refuse(Connection& from, const mqtt::PublicationView& publ
   return refuse(from, publication, {reason, refusal(why, Refusal::Kind::final)});
 }
 
+/// `why` is null if the client's rules deny it. Returns false, too.
+bool ClientPublishes::deny(Connection& from, const mqtt::PublicationView& publication,
+                           std::string_view topic, const char* why) {
+  constexpr const char* kNoRight = "the client has no right to publish it";
+  loop_.rights.report_denial(from, auth::Action::publish, topic, why);
+  if (from.session().is_v5() || publication.info.qos == QoS::at_most_once ||
+      loop_.rights.acks_denied(from, topic, why))
+    return refuse(from, publication, ReasonCode::not_authorized, kNoRight);
+  loop_.tell_tracer(trace::What::refused, publication.tenant, publication, from.client_id(),
+                    kNoRight);
+  from.close_after_acks(ReasonCode::not_authorized, session::End::not_authorized,
+                        "a publish is denied");
+  return false;
+}
+
 /// Checks the topic of a publish to `$delayed/`, and refuses a bad one. The message is retained
 /// only when it is due.
 bool ClientPublishes::admits_delay(Connection& from, mqtt::PublicationView& publication) {
@@ -91,8 +106,10 @@ bool ClientPublishes::admits_delay(Connection& from, mqtt::PublicationView& publ
     Connection& from, mqtt::PublicationView& publication) {
   Session& session = from.session();
   if (is_recorded(session, publication) && session.accepted_before()) [[unlikely]] {
-    if (const ReasonCode fault = session.validate_resent(); codec::is_error(fault))
-      return refuse(from, publication, fault, codec::name(fault));
+    const ReasonCode fault = session.validate_resent();
+    if (fault == ReasonCode::not_authorized)
+      return deny(from, publication, publication.topic, session::kReservedTopic);
+    if (codec::is_error(fault)) return refuse(from, publication, fault, codec::name(fault));
   }
   std::string_view topic = publication.topic;
   bool is_reserved = false;
@@ -109,12 +126,7 @@ bool ClientPublishes::admits_delay(Connection& from, mqtt::PublicationView& publ
       from.close_without_rights();
       return false;
     }
-    const char* const why = is_reserved ? "the topic is reserved" : nullptr;
-    loop_.rights.report_denial(from, auth::Action::publish, topic, why);
-    if (!session.is_v5() && publication.info.qos != QoS::at_most_once)
-      loop_.rights.report_loss(from, topic, why);
-    return refuse(from, publication, ReasonCode::not_authorized,
-                  "the client has no right to publish it");
+    return deny(from, publication, topic, is_reserved ? session::kReservedTopic : nullptr);
   }
   if (!from.refuses_rows && !session.limits().metered) [[likely]]
     return true;

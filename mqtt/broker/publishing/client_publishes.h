@@ -47,6 +47,8 @@ class ClientPublishes {
               const PublishOutcome& outcome);
   bool refuse(Connection& from, const mqtt::PublicationView& publication, codec::ReasonCode reason,
               const char* why);
+  bool deny(Connection& from, const mqtt::PublicationView& publication, std::string_view topic,
+            const char* why);
 
   LoopState& loop_;
   const Parts parts_;

@@ -55,10 +55,11 @@ void Ingress::refuse(Publish& publish, Session* publisher, const RefusalRef& why
     ++loop_.stats.totals().refused_disk_full;
   // Some receivers may have a resent publish, so it gets no negative ack. Its client repeats it.
   if (publish.is_resent && publisher != nullptr && why->kind != Refusal::Kind::final) {
-    std::get<DeferredAck>(publish.completion).ticket.reset();
+    const auto ticket = std::exchange(std::get<DeferredAck>(publish.completion).ticket, {});
     const session::End end =
         why->kind == Refusal::Kind::passing ? session::End::quota : session::End::server_busy;
-    Connection::of(*publisher).close(codec::ReasonCode::quota_exceeded, end, why->why.c_str());
+    Connection::of(*publisher)
+        .close_after_acks(codec::ReasonCode::quota_exceeded, end, why->why.c_str(), ticket);
   }
   parts_.open.refuse(publish, PublishOutcome::refused(why));
 }

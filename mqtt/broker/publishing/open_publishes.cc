@@ -125,8 +125,8 @@ void OpenPublishes::settle(const DeferredAck& ack, const PublishOutcome& outcome
   loop_.dispatch.mark_dirty(*session);
 }
 
-/// MQTT 3.x has no reason codes, so an unauthorised publish is acked and dropped [MQTT-3.3.5-2].
-/// Any other refusal of QoS 1 or 2 closes a 3.x connection, so that the client publishes again.
+/// MQTT 3.x has no reason codes, so a refusal of QoS 1 or 2 closes the connection, and the client
+/// publishes again. A denial of 3.x comes here only if LoopRights::acks_denied() wants its ack.
 void OpenPublishes::tell_refusal(Connection& client, const DeferredAck& ack,
                                  const PublishOutcome& outcome) {
   if (outcome.reason == kEpochEnded) return client.close(kEpochEnded, End::shutting_down);
@@ -157,7 +157,7 @@ void OpenPublishes::tell_refusal(Connection& client, const DeferredAck& ack,
           ? session.limits().refuses_by_ack ||
                 codec::reason_allowed(codec::PacketType::puback, static_cast<std::uint8_t>(reason))
           : reason == ReasonCode::not_authorized;
-  if (!has_ack) return client.close(reason, end, refused.why.c_str());
+  if (!has_ack) return client.close_after_acks(reason, end, refused.why.c_str(), ack.ticket);
   if (reason == ReasonCode::quota_exceeded) session.explain(*ack.ticket, refused.why, is_final);
   if (ack.accepted != 0) return sessions_.forget(session, ack.accepted, ack.ticket, reason);
   acknowledge(session, ack, reason);

@@ -47,6 +47,7 @@ Limits node_limits(const config::MqttOptions& mqtt) {
   limits.max_queued_bytes = mqtt.max_queued_bytes;
   if (mqtt.v3_session_expiry_s != 0) limits.v3_session_expiry_s = mqtt.v3_session_expiry_s;
   limits.set_aside_after = mqtt.set_aside_after;
+  limits.acknowledge_denied = mqtt.acknowledge_denied;
   limits.output_high_water_bytes = mqtt.write_buffer_low;
   limits.waits_for_qos0 = mqtt.waits_for_qos0();
   limits.output_max_bytes = mqtt.write_buffer_high;

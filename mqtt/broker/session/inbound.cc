@@ -2,7 +2,6 @@
 #include <algorithm>
 
 #include "config/base/assert.h"
-#include "config/problems/kinds.h"
 #include "config/queues.h"
 #include "mqtt/broker/session/persistent.h"
 #include "mqtt/broker/session/session.h"
@@ -25,9 +24,6 @@ using codec::ReasonCode;
 namespace {
 
 constexpr std::uint64_t kRateSavedUs = 1'000'000;
-// A client that the broker has paused may save up its rate allowance for this long. The value
-// exceeds the default slow-receiver timeout, so it covers the whole pause.
-constexpr std::uint64_t kRateHeldUs = 10'000'000;
 
 QoS qos_of(const codec::Frame& publish) { return static_cast<QoS>(publish.flags() >> 1 & 3); }
 
@@ -45,9 +41,6 @@ Session::Step Session::on_publish(const codec::Frame& frame, mqtt::TimeMs now_ms
   }
   ++counters_->publishes_received;
   counters_->payload_bytes_received += publish.payload.size();
-  if (limits_->publishes_per_second != 0 && too_fast(now_ms)) [[unlikely]] {
-    return fail(ReasonCode::message_rate_too_high, "more publishes a second than allowed");
-  }
   if (!resolve_topic(publish)) return {Event::closed, 0};
   if (is_mounted_ && !mount_publish(publish)) [[unlikely]]
     return {Event::closed, 0};
@@ -59,30 +52,8 @@ Session::Step Session::on_publish(const codec::Frame& frame, mqtt::TimeMs now_ms
   if (publish.dup && repeats_oldest(publish)) [[unlikely]]
     return {Event::handled, 0};
   if (publish.qos != QoS::at_most_once && !count_publish()) return {Event::closed, 0};
-  if (const ReasonCode refusal = judge(publish); refusal != ReasonCode::success) {
-    ++counters_->publishes_refused;
-    if (is_traced()) {
-      tell_tracer(
-          {.what = trace::What::refused, .message = publish, .reason = codec::name(refusal)});
-    }
-    if (limits_->refuses_by_ack) {
-      acknowledge(refusal);
-      return {Event::handled, 0};
-    }
-    if (refusal == ReasonCode::retain_not_supported) {
-      return fail(refusal, "retained messages are not available");  // [MQTT-3.2.2-14]
-    }
-    if (refusal == ReasonCode::qos_not_supported) {
-      return fail(refusal, "QoS above the maximum");  // [MQTT-3.2.2-11]
-    }
-    if (refusal == ReasonCode::packet_too_large) return fail(refusal, "payload too large");
-    if (refusal == ReasonCode::topic_name_invalid && !is_v5()) {
-      return fail(refusal, "topic name invalid");  // 3.x can refuse only by closing
-    }
-    if (!is_v5() && publish.qos != QoS::at_most_once) lose_reserved(publish.topic);
-    acknowledge(refusal);
-    return {Event::handled, 0};
-  }
+  if (const ReasonCode refusal = judge(publish); refusal != ReasonCode::success)
+    return refuse_publish(publish, refusal);
   const std::uint64_t sequence = ++sequence_;
   has_published_ = true;
   if (publish.qos == QoS::exactly_once && persistent_) note_accepted(publish.packet_id, sequence);
@@ -90,11 +61,30 @@ Session::Step Session::on_publish(const codec::Frame& frame, mqtt::TimeMs now_ms
   return {Event::publish, 0};
 }
 
-/// Counts a publish to a reserved topic, which MQTT 3 must acknowledge.
-void Session::lose_reserved(std::string_view topic) {
-  ++counters_->dropped[mqtt::Drop::denied];
-  workspace_->symptoms.add(problem::Kind::messages_lost, tenant_, {client_id_, "reserved topics"},
-                           [&] { return "it may not publish to " + problem::shown(topic); });
+Session::Step Session::refuse_publish(const codec::PublishView& publish, ReasonCode refusal) {
+  ++counters_->publishes_refused;
+  if (is_traced())
+    tell_tracer({.what = trace::What::refused, .message = publish, .reason = codec::name(refusal)});
+  if (limits_->refuses_by_ack) {
+    acknowledge(refusal);
+    return {Event::handled, 0};
+  }
+  if (refusal == ReasonCode::retain_not_supported) {
+    return fail(refusal, "retained messages are not available");  // [MQTT-3.2.2-14]
+  }
+  if (refusal == ReasonCode::qos_not_supported) {
+    return fail(refusal, "QoS above the maximum");  // [MQTT-3.2.2-11]
+  }
+  if (refusal == ReasonCode::packet_too_large) return fail(refusal, "payload too large");
+  if (refusal == ReasonCode::topic_name_invalid && !is_v5()) {
+    return fail(refusal, "topic name invalid");  // 3.x can refuse only by closing
+  }
+  ReceiveRights* const rights = workspace_->receive_rights;
+  if (!is_v5() && publish.qos != QoS::at_most_once &&
+      (rights == nullptr || !rights->acks_reserved(*this, publish.topic)))
+    return fail(refusal, kReservedTopic);
+  acknowledge(refusal);
+  return {Event::handled, 0};
 }
 
 /// Fills in the contents of Event::publish.
@@ -173,18 +163,19 @@ bool Session::resolve_topic(codec::PublishView& publish) {
   return true;
 }
 
-/// Counts one publish, and returns true if the client exceeds its publish rate. This is a token
-/// bucket that allows a burst of one second. It allows more after we have paused the client,
-/// because the backlog then arrives at once through no fault of the client.
-bool Session::too_fast(mqtt::TimeMs now_ms) {
+/// Counts the next publish, or blocks the client's input if that would exceed its rate. This is a
+/// token bucket that allows a burst of one second.
+bool Session::begins_rate_pause(mqtt::TimeMs now_ms) {
   const std::uint64_t now_us = now_ms * 1000;
-  const std::uint64_t saved_us = rate_held_ ? kRateHeldUs : kRateSavedUs;
-  rate_due_us_ = std::max(rate_due_us_, now_us - std::min(now_us, saved_us)) +
-                 kRateSavedUs / limits_->publishes_per_second;
-  // Once the extra allowance for a pause is used up, return to the normal burst size, unless the
-  // client is still paused.
-  if (rate_due_us_ + kRateSavedUs >= now_us) rate_held_ = publish_blocked_;
-  return rate_due_us_ > now_us;
+  const std::uint64_t due_us = std::max(rate_due_us_, now_us - std::min(now_us, kRateSavedUs)) +
+                               kRateSavedUs / limits_->publishes_per_second;
+  if (due_us <= now_us) {
+    rate_due_us_ = due_us;
+    return false;
+  }
+  blocked_ms_ = now_ms;
+  is_too_fast_ = true;
+  return true;
 }
 
 ReasonCode Session::judge(const codec::PublishView& publish) const {
@@ -337,6 +328,8 @@ void Session::acknowledge_deferred(std::uint32_t ticket, ReasonCode reason) {
     ++pending_acks_base_;
     finish_publish(ack.packet_id, ack.qos, ack.reason);
   }
+  if (is_closing_) [[unlikely]]
+    close_if_acked();
 }
 
 void Session::finish_publish(std::uint16_t packet_id, QoS qos, ReasonCode reason) {

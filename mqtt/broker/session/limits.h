@@ -35,6 +35,7 @@ struct Limits {
   bool subscription_ids_available = true;
   // A publish that would end the connection for its QoS, retain flag or size is refused by its ack.
   bool refuses_by_ack = false;
+  bool acknowledge_denied = false;     // see config::MqttOptions
   bool metered = false;                // the tenant has quotas that each publish must check
   std::uint16_t min_keep_alive_s = 0;  // a shorter keep alive is raised to this (v5); 0: no minimum
   config::Presence presence = config::Presence::off;

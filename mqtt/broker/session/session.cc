@@ -89,8 +89,9 @@ End end_of(ReasonCode reason) {
     case ReasonCode::topic_alias_invalid:
       return End::topic_alias;
     case ReasonCode::quota_exceeded:
-    case ReasonCode::message_rate_too_high:
       return End::quota;
+    case ReasonCode::not_authorized:
+      return End::not_authorized;
     default:
       return End::protocol_error;
   }
@@ -135,9 +136,13 @@ Session::Step Session::receive(std::string_view in, mqtt::TimeMs now_ms) {
       break;
   }
   const PacketType type = found.frame.type();
-  if ((publish_blocked_ || waits_for_feed_) && !may_overtake(type)) return {Event::blocked, 0};
+  if ((publish_blocked_ || waits_for_feed_ || is_too_fast_ || is_closing_) && !may_overtake(type))
+    return {Event::blocked, 0};
   if (subscribing_ && type == PacketType::publish) return {Event::blocked, 0};
   if (feeding_ > Feeding::runs && begins_to_wait_for_feed(type)) [[unlikely]]
+    return {Event::blocked, 0};
+  if (limits_->publishes_per_second != 0 && type == PacketType::publish &&
+      begins_rate_pause(now_ms)) [[unlikely]]
     return {Event::blocked, 0};
   Step step = on_packet(found.frame, now_ms);
   step.consumed = found.frame.bytes.size();
@@ -342,6 +347,25 @@ void Session::close(ReasonCode reason, End end, const char* why, std::string_vie
   write_control(disconnect);
 }
 
+void Session::close_after_acks(ReasonCode reason, End end, const char* why,
+                               std::optional<std::uint32_t> ticket) {
+  if (state_ != State::connected || !first_deferred()) return close(reason, end, why);
+  const std::uint32_t refused = ticket.value_or(next_ticket());
+  Closing& closing = pending_acks_->closing;
+  // Of several refusals, the earliest counts. Tickets wrap around.
+  if (!is_closing_ || static_cast<std::int32_t>(refused - closing.ticket) < 0)
+    closing = {refused, reason, end, why};
+  if (!publish_blocked()) blocked_ms_ = workspace_->now_ms;
+  is_closing_ = true;
+  close_if_acked();
+}
+
+void Session::close_if_acked() {
+  const Closing& closing = pending_acks_->closing;
+  if (static_cast<std::int32_t>(closing.ticket - pending_acks_base_) <= 0)
+    close(closing.reason, closing.end, closing.why.c_str());
+}
+
 void Session::connection_lost(End end, const char* why) {
   if (state_ == State::closed) return;
   set_end_message(why);
@@ -372,9 +396,9 @@ void Session::learn_version(const codec::Frame& frame) {
 }
 
 Session::Step Session::fail(ReasonCode reason, const char* message) {
-  set_end_message(message);
   const End end = end_of(reason);
   if (state_ == State::awaits_connect) {
+    set_end_message(message);
     // Send a CONNACK in only two cases: the protocol level is unsupported, or a v5 client has
     // exceeded a limit that it would hit again on a retry. (MQTT 3.x has no return code for
     // limits.) A malformed CONNECT gets no answer.
@@ -392,7 +416,7 @@ Session::Step Session::fail(ReasonCode reason, const char* message) {
     state_ = State::closed;
     end_ = end;
   } else {
-    close(reason, end, message);
+    close_after_acks(reason, end, message);
   }
   return {Event::closed, 0};
 }

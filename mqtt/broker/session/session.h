@@ -86,7 +86,7 @@ class Session {
     subscribe,    // Workspace::control: answer with subscribed()
     unsubscribe,  // Workspace::control: answer with unsubscribed()
     auth,         // Workspace::control
-    closed,       // the connection is over: flush output, close the socket
+    closed,       // stop here; once state() is closed, flush output and close the socket
   };
   struct Step {
     Event event = Event::need_more;
@@ -214,6 +214,11 @@ class Session {
   /// Closes the session from the server's side. A v5 client first gets a DISCONNECT, with `server`
   /// as its Server Reference unless that is empty.
   void close(codec::ReasonCode reason, End end, const char* why = "", std::string_view server = {});
+  /// Closes the session for a refusal, once the publishes before `ticket` have their acks; without
+  /// a ticket, all so far. Otherwise the client would repeat them, and each repeat would be stored.
+  /// Until then the session takes only acks and pings, and counts as publish_blocked().
+  void close_after_acks(codec::ReasonCode reason, End end, const char* why,
+                        std::optional<std::uint32_t> ticket = {});
   /// Call when the socket has closed. Closes the session without writing anything.
   void connection_lost(End end = End::connection_closed, const char* why = "");
 
@@ -453,7 +458,6 @@ class Session {
   void set_publish_blocked(bool blocked) {
     if (blocked && !publish_blocked()) blocked_ms_ = workspace_->now_ms;
     publish_blocked_ = blocked;
-    rate_held_ |= blocked;
   }
   /// Set while subscriptions wait for their routes. Later publishes wait, too, so that a client
   /// that subscribes and at once publishes a request gets the response.
@@ -462,7 +466,13 @@ class Session {
     subscribing_ = subscribing;
   }
   bool subscribing() const { return subscribing_; }
-  bool publish_blocked() const { return publish_blocked_ || subscribing_ || waits_for_feed_; }
+  /// True if a publish waits, because it would exceed Limits::publishes_per_second.
+  bool is_too_fast() const { return is_too_fast_; }
+  /// Lets receive() judge the rate again.
+  void end_rate_pause() { is_too_fast_ = false; }
+  bool publish_blocked() const {
+    return publish_blocked_ || subscribing_ || waits_for_feed_ || is_too_fast_ || is_closing_;
+  }
   /// The time at which publish_blocked() became true.
   mqtt::TimeMs blocked_ms() const { return blocked_ms_; }
   void set_blocked_ms(mqtt::TimeMs since_ms) { blocked_ms_ = since_ms; }
@@ -514,10 +524,7 @@ class Session {
   }
   /// Call when the broker has left input from the client unread. That input counts as activity for
   /// the keep-alive.
-  void was_not_read(mqtt::TimeMs now_ms) {
-    last_received_ms_ = now_ms;
-    rate_held_ = true;
-  }
+  void was_not_read(mqtt::TimeMs now_ms) { last_received_ms_ = now_ms; }
   /// The session expiry to attach with: the client's request, adjusted to its tenant's `limits`.
   /// Requires: state connecting.
   std::uint32_t requested_expiry_s(const Limits& limits) const;
@@ -562,8 +569,15 @@ class Session {
     codec::ReasonCode reason;
     std::uint32_t size;  // of its PUBLISH
   };
+  struct Closing {
+    std::uint32_t ticket;  // the first one that needs no ack
+    codec::ReasonCode reason;
+    End end;
+    std::string why;
+  };
   struct PendingAcks : std::deque<PendingAck> {
     std::map<std::uint16_t, codec::Ack> explained;  // the properties of some, by packet id
+    Closing closing{};                              // if is_closing_
   };
   struct Aliases {
     std::vector<std::string> in;                          // [alias - 1], empty: unset
@@ -596,11 +610,12 @@ class Session {
     return restricted_ || is_mounted_ ? judge_delivery(topic) : auth::Decision::allowed;
   }
   auth::Decision judge_delivery(std::string_view topic);
-  void lose_reserved(std::string_view topic);
+  Step refuse_publish(const codec::PublishView& publish, codec::ReasonCode refusal);
+  void close_if_acked();
   codec::ReasonCode judge_connect();
   codec::ReasonCode judge_will(const codec::Will& will) const;
   void tell_limits(codec::Connack& connack);
-  bool too_fast(mqtt::TimeMs now_ms);
+  bool begins_rate_pause(mqtt::TimeMs now_ms);
   Step on_disconnect(const codec::Disconnect& disconnect);
   void set_end_message(const char* why);
   void learn_version(const codec::Frame& frame);
@@ -678,7 +693,8 @@ class Session {
   bool subscribing_ = false;
   bool waits_for_feed_ = false;
   Feeding feeding_ = Feeding::none;
-  bool rate_held_ = false;  // the client may burst because we paused it; see too_fast()
+  bool is_too_fast_ : 1 = false;
+  bool is_closing_ : 1 = false;  // see close_after_acks()
   bool slow_ : 1 = false;
   bool slow_for_qos0_ : 1 = false;
   std::uint8_t output_holds_ = 0;
@@ -712,7 +728,7 @@ class Session {
   mqtt::TimeMs last_received_ms_ = 0;
   mqtt::Publisher publisher_;
   std::uint64_t sequence_ = 0;
-  std::uint64_t rate_due_us_ = 0;  // state of the publish rate limiter; see too_fast()
+  std::uint64_t rate_due_us_ = 0;  // state of the publish rate limiter; see begins_rate_pause()
   std::string_view tenant_;
   std::unique_ptr<PendingAcks> pending_acks_;
   std::uint32_t pending_acks_base_ = 0;  // ticket of the first pending ack

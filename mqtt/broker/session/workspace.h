@@ -61,6 +61,8 @@ inline constexpr Loss kNoShare{mqtt::Drop::queue_full,
                                "the client's queue has its share of the memory"};
 inline constexpr Loss kExpired{mqtt::Drop::expired, "it has expired"};
 
+inline constexpr const char* kReservedTopic = "the topic is reserved";
+
 class Session;
 
 /// Authorises each message to a restricted session (Session::set_restricted). One per loop;
@@ -73,6 +75,9 @@ class ReceiveRights {
   virtual auth::Decision decide_delivery(const Session& session, std::string_view topic) = 0;
   /// Tells that a stored message of QoS 1 or 2 is dropped, because decide_delivery() has denied it.
   virtual void report_withheld(const Session& session, std::string_view topic) = 0;
+  /// Tells that an MQTT 3 client has published to a reserved topic with QoS 1 or 2. Returns true if
+  /// that is acknowledged, and false if it closes the connection.
+  virtual bool acks_reserved(const Session& session, std::string_view topic) = 0;
 };
 
 /// Takes the acks of claims (Session::send_claim). One per loop; outlives the sessions.

@@ -110,7 +110,8 @@ ReasonCode Subscriptions::subscribe_kept(Connection& from, const std::string& fi
       !(wants_retained && parts_.feeds.may_owe(tenant, filter)))
     return ReasonCode::success;
   if (!enqueue_change(pending, filter, change)) {
-    from.close(ReasonCode::quota_exceeded, session::End::quota, "too many changes of a filter");
+    from.close_after_acks(ReasonCode::quota_exceeded, session::End::quota,
+                          "too many changes of a filter");
     return ReasonCode::quota_exceeded;
   }
   ++pending.waiting;
@@ -232,7 +233,8 @@ ReasonCode Subscriptions::unsubscribe_kept(Connection& from, const std::string& 
     return ReasonCode::no_subscription_existed;
   }
   if (!enqueue_change(pending, filter, {.ack = ack, .remove = true})) {
-    from.close(ReasonCode::quota_exceeded, session::End::quota, "too many changes of a filter");
+    from.close_after_acks(ReasonCode::quota_exceeded, session::End::quota,
+                          "too many changes of a filter");
     return ReasonCode::implementation_specific_error;
   }
   ++pending.waiting;

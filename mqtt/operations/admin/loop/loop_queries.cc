@@ -61,6 +61,7 @@ std::string text_of(const broker::Peer& peer) { return address_text(peer.address
 std::string wait_of(const Session& session, broker::Broker& broker) {
   if (session.subscribing()) return "its subscription is not known to all nodes yet";
   if (session.waits_for_feed()) return "its packets wait until it has its retained messages";
+  if (session.is_too_fast()) return "it publishes faster than MsgPubPerSec allows";
   const auto reason = broker.dispatch().back_pressure().why_paused(session);
   return reason ? dispatch::describe(*reason) : "";
 }

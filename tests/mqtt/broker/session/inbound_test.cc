@@ -45,8 +45,8 @@ struct RefusedCase {
 
 BOOST_AUTO_TEST_CASE(refusals) {
   const RefusedCase cases[] = {
-      {{.topic = "$SYS/a"}, ReasonCode::not_authorized, false, false},
-      {{.topic = "$share/g/a"}, ReasonCode::not_authorized, false, false},
+      {{.topic = "$SYS/a"}, ReasonCode::not_authorized, false, true},
+      {{.topic = "$share/g/a"}, ReasonCode::not_authorized, false, true},
       {{.topic = "a/b/c/d/e/f"}, ReasonCode::topic_name_invalid, false, true},
       {{.topic = std::string(101, 'a')}, ReasonCode::topic_name_invalid, false, true},
       {{.retain = true}, ReasonCode::retain_not_supported, true, true},
@@ -77,7 +77,8 @@ BOOST_AUTO_TEST_CASE(refusals) {
           const auto packets = peer.received_packets();
           BOOST_TEST(testing::wrong_reason(packets) == "");
           BOOST_TEST(peer.noted.empty());
-          const bool closes = v5 ? one.closes_v5 : one.closes_v3;
+          const bool is_ignored = one.v5 == ReasonCode::not_authorized && qos == kQoS0;
+          const bool closes = v5 ? one.closes_v5 : one.closes_v3 && !is_ignored;
           BOOST_TEST((peer.session.state() == Session::State::closed) == closes);
           if (closes) continue;
           // Each refused publish is answered, and then no longer counts against Receive Maximum.
@@ -360,26 +361,53 @@ BOOST_AUTO_TEST_CASE(only_a_dup_of_an_oldest_unacknowledged_publish_leaves_the_b
   }
 }
 
-/// MsgPubPerSec allows a burst of one second's worth, then a steady rate. Publishes that piled up
-/// while the broker blocked the client do not violate the limit.
+/// MsgPubPerSec allows a burst of one second's worth, then a steady rate. Further publishes wait.
 BOOST_AUTO_TEST_CASE(publishes_per_second) {
-  for (const bool held : {false, true}) {
-    Workspace workspace;
-    workspace.limits.publishes_per_second = 10;
-    Peer peer(workspace, Version::v5);
-    peer.connect();
-    const std::string publish = bytes_of(Publish{}, Version::v5);
-    for (int i = 0; i < 10; ++i) peer.feed(publish);
-    BOOST_TEST((peer.session.state() == Session::State::connected));
-    peer.now_ms += 1000;
-    if (held) peer.session.set_publish_blocked(true);
-    peer.now_ms += 3000;
-    peer.session.set_publish_blocked(false);
-    for (int i = 0; i < 40; ++i) peer.feed(publish);
-    BOOST_TEST((peer.session.state() == Session::State::connected) == held);
-    for (int i = 0; i < 12; ++i) peer.feed(publish);
-    BOOST_TEST((peer.session.state() == Session::State::closed));
+  Workspace workspace;
+  workspace.limits.publishes_per_second = 10;
+  Peer peer(workspace, Version::v5);
+  peer.connect();
+  const std::string publish = bytes_of(Publish{}, Version::v5);
+  const auto taken_after = [&](mqtt::TimeMs ms) {
+    peer.now_ms += ms;
+    peer.session.end_rate_pause();
+    int taken = 0;
+    while (peer.session.receive(publish, peer.now_ms).event == Session::Event::publish) ++taken;
+    BOOST_TEST((peer.session.is_too_fast() && peer.session.publish_blocked()));
+    return taken;
+  };
+  BOOST_TEST(taken_after(0) == 10);
+  BOOST_TEST(taken_after(99) == 0);
+  BOOST_TEST(taken_after(201) == 3);
+  BOOST_TEST(taken_after(60'000) == 10);
+  BOOST_TEST((peer.session.state() == Session::State::connected));
+}
+
+/// Of several refusals the earliest counts, and exactly the publishes before it get their acks.
+BOOST_AUTO_TEST_CASE(a_close_waits_for_earlier_acks) {
+  Workspace workspace;
+  Peer peer(workspace, Version::v311);
+  peer.connect();
+  Session& session = peer.session;
+  const auto receive = [&](std::uint16_t id) {
+    const std::string bytes = bytes_of(Publish{.qos = kQoS1, .packet_id = id}, Version::v311);
+    return session.receive(bytes, peer.now_ms).event;
+  };
+  std::vector<std::uint32_t> tickets;
+  for (std::uint16_t id = 1; id <= 5; ++id) {
+    BOOST_REQUIRE((receive(id) == Session::Event::publish));
+    tickets.push_back(session.defer_acknowledge());
   }
+  session.close_after_acks(ReasonCode::packet_too_large, End::packet_too_large, "last");
+  session.close_after_acks(ReasonCode::quota_exceeded, End::quota, "third", tickets[2]);
+  session.close_after_acks(ReasonCode::server_busy, End::server_busy, "fifth", tickets[4]);
+  BOOST_TEST((receive(6) == Session::Event::blocked));
+  session.acknowledge_deferred(tickets[3], ReasonCode::success);
+  session.acknowledge_deferred(tickets[1], ReasonCode::success);
+  BOOST_TEST((session.state() == Session::State::connected));
+  session.acknowledge_deferred(tickets[0], ReasonCode::success);
+  BOOST_TEST(peer.received() == (Lines{"PUBACK 1", "PUBACK 2"}));
+  BOOST_TEST((session.end() == End::quota));
 }
 
 /// The output for a client that sends but never reads is bounded.

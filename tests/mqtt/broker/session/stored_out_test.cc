@@ -225,6 +225,7 @@ BOOST_AUTO_TEST_CASE(finished_unsent) {
       return may ? auth::Decision::allowed : auth::Decision::denied;
     }
     void report_withheld(const Session&, std::string_view) override {}
+    bool acks_reserved(const Session&, std::string_view) override { return false; }
     bool may = true;
   };
   struct Case {

@@ -126,6 +126,7 @@ struct Rights final : ReceiveRights {
   std::string forbidden;
   std::string unknown;
   void report_withheld(const Session&, std::string_view) override {}
+  bool acks_reserved(const Session&, std::string_view) override { return false; }
   auth::Decision decide_delivery(const Session&, std::string_view topic) override {
     if (topic == unknown) return auth::Decision::unknown;
     return topic == forbidden ? auth::Decision::denied : auth::Decision::allowed;
