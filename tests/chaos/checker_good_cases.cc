@@ -225,7 +225,9 @@ const std::vector<Case> kGoodCases = {
 9001 connack c=3 sp=1
 9002 deliver c=3 m=1 t=a/b q=1 p=1 d=1
 )")},
-    {"overflow, each drop reported", "", setup(R"(
+    {"overflow, each drop reported",
+     "",
+     setup(R"(
 100 pub c=2 m=1 t=a/b q=1 p=1
 101 puback c=2 m=1
 102 pub c=2 m=2 t=a/b q=1 p=2
@@ -235,6 +237,12 @@ const std::vector<Case> kGoodCases = {
 200 drop id=sub m=1
 201 drops n=1 id=sub
 202 drops n=1
+)"),
+     {.has_limits = true}},
+    {"a drop that MQTT demands", "", setup(R"(
+100 pub c=2 m=1 t=a/b q=1 p=1
+101 puback c=2 m=1
+200 drop id=sub m=1 why=too_large
 )")},
     {"refused for quota", "", setup(R"(
 100 pub c=2 m=1 t=a/b q=1 p=1

@@ -32,7 +32,8 @@ const std::string kSecond2 = "60 deliver c=4 m=2 t=l q=2 p=9\n";
 const std::string kFirst1 = "70 deliver c=3 m=1 t=l q=1 p=1\n";
 const std::string kFirst2 = "70 deliver c=3 m=1 t=l q=2 p=1\n";
 const std::string kAgain = "4000 deliver c=4 m=1 t=l q=1 p=1\n";
-const std::string kDrop = "52 drop id=$share/g/l m=1\n";
+const std::string kDrop = "52 drop id=$share/g/l m=1 why=group_full\n";
+const Options kLimited{.has_limits = true};
 
 /// A history in which the group member on connection 3 leaves at 5 s, and a new member gets its
 /// SUBACK at `time`.
@@ -76,12 +77,13 @@ const std::vector<Case> kGroupCases = {
     {"one window of QoS 2 is lost with a session", "", group(kPlain, "2", kSecond2 + kEnds)},
     {"more than a window", "I9", group(kPlain, "2", kEnds)},
     {"QoS 2 is lost, and no session has ended", "I9", group(kPlain, "2", kSecond2 + kStays)},
-    {"a drop is named", "", group(kPlain, "1", kSecond1 + kStays + kDrop)},
-    {"that of another message", "I9", group(kPlain, "1", kStays + kDrop)},
-    {"that of another group", "I9", group(kOrdered, "1", kSecond1 + kStays + kDrop)},
+    {"a drop is named", "", group(kPlain, "1", kSecond1 + kStays + kDrop), kLimited},
+    {"the same without a limit", "I9", group(kPlain, "1", kSecond1 + kStays + kDrop)},
+    {"that of another message", "I9", group(kPlain, "1", kStays + kDrop), kLimited},
+    {"that of another group", "I9", group(kOrdered, "1", kSecond1 + kStays + kDrop), kLimited},
     {"drops of a member are not those of its group", "I9",
-     group(kPlain, "1", kSecond1 + kStays + "52 drops id=t n=1\n")},
-    {"named, and delivered", "I1b", group(kPlain, "1", kSecond1 + kFirst1 + kDrop)},
+     group(kPlain, "1", kSecond1 + kStays + "52 drops id=t n=1\n"), kLimited},
+    {"named, and delivered", "I1b", group(kPlain, "1", kSecond1 + kFirst1 + kDrop), kLimited},
     {"lost while one member relieves another", "I9", relieved("63")},
     {"the group may have ended in between", "", relieved("5010")},
     {"a second copy, and the first member hears late of its end", "",

@@ -100,6 +100,7 @@ BOOST_AUTO_TEST_CASE(malformed_histories_are_refused) {
       "1 connect c=1 id=a exp=never",
       "1 connect c=1 id=a will=1",
       "1 connack c=1",
+      "1 drop id=a m=1 why=boredom",
       "1 deliver c=1 m=1 t=a q=3",
       "1 connect c=1 id=a%2",
       "1 connect c=1 id=a\n2 connect c=1 id=a",

@@ -61,6 +61,9 @@ struct Options {
   /// node (P1 in docs/internals/design.md). If the publisher then moves to another node, its later
   /// messages may arrive first.
   std::vector<Silence> silences{};
+  /// An operator has set limits at which receivers drop messages, or the cluster is below level 5.
+  /// Otherwise no report of a drop for lack of room excuses a loss (P1).
+  bool has_limits = false;
   /// A tenant that holds little while others fill the broker. Naming one turns on I15 and I16,
   /// which need tenants without configured limits.
   std::string modest_tenant{};

@@ -5,6 +5,7 @@
 #include <charconv>
 #include <limits>
 #include <sstream>
+#include <utility>
 
 namespace skald::checker {
 namespace {
@@ -45,7 +46,7 @@ constexpr std::array<KindRow, 33> kKinds = {{
     {"awake", "n", ""},
     {"apart", "", ""},
     {"joined", "", ""},
-    {"drop", "id m", "tn"},
+    {"drop", "id m", "tn why"},
     {"drops", "n", "id tn"},
     {"presence", "c w id k", "of d"},
     {"state", "c id k", "of"},
@@ -207,6 +208,13 @@ const char* number_key(Kind kind) {
   }
 }
 
+Result<mqtt::Drop> drop_named(const std::string& label) {
+  for (const mqtt::DropReason& one : mqtt::kDropReasons) {
+    if (label == one.label) return one.reason;
+  }
+  return Error{"no such reason for a drop: " + label};
+}
+
 }  // namespace
 
 const char* kind_name(Kind kind) { return kKinds[static_cast<std::size_t>(kind)].name; }
@@ -260,7 +268,11 @@ std::string History::line(std::uint32_t event) const {
   }
   if (e.packet_id != 0) append(out, "p", e.packet_id);
   if (e.qos() != 0) append(out, "q", e.qos());
-  if (e.reason != 0) append(out, "rc", e.reason);
+  if (e.kind == Kind::kDrop) {
+    out += std::string(" why=") + mqtt::kDropReasons[e.reason].label;
+  } else if (e.reason != 0) {
+    append(out, "rc", e.reason);
+  }
   if (e.has(kRetain)) out += " r=1";
   if (e.has(kDup)) out += " d=1";
   if (e.has(kEmpty)) out += " e=1";
@@ -345,6 +357,11 @@ Status HistoryReader::read_line(std::string_view line) {
                                 flag(f, "nl", kNoLocal) | flag(f, "rap", kRetainAsPublished));
   if (e.kind == Kind::kDrop || (e.kind == Kind::kDrops && f.has("id"))) {
     e.text = history_.texts.intern(f.text("tn", "") + '/' + f.text("id", ""));
+  }
+  if (e.kind == Kind::kDrop) {
+    const Result<mqtt::Drop> why = drop_named(f.text("why", "inbox_full"));
+    if (!why) return why.error();
+    e.reason = std::to_underlying(*why);
   }
   if (e.kind == Kind::kConnect) {
     if (Status status = read_connect(f, e.connection); !status) return status;

@@ -56,9 +56,10 @@
 //   awake n    node n runs again
 //   apart      from now on, nodes may be unable to reach each other
 //   joined     all nodes can reach each other again
-//   drop  id m [tn]  the broker reported that it dropped m for the session of client id, or for
-//              the group whose members subscribe to id
-//   drops n [id] [tn]    it reported n more drops (of that session, or of all)
+//   drop  id m [tn] [why=inbox_full]  the broker reported that it dropped m for the session of
+//              client id, or for the group whose members subscribe to id. why: the label of a
+//              reason in mqtt/state/drops.h
+//   drops n [id] [tn]    it reported n more drops for lack of room (of that session, or of all)
 #pragma once
 
 #include <cstdint>
@@ -69,6 +70,7 @@
 #include <vector>
 
 #include "config/base/result.h"
+#include "mqtt/state/drops.h"
 
 namespace skald::checker {
 
@@ -126,7 +128,7 @@ struct Event {
   std::uint16_t packet_id = 0;
   Kind kind = Kind::kKill;
   std::uint8_t qos_and_handling = 0;  // bits 0-1: QoS; bits 2-3: Retain Handling
-  std::uint8_t reason = 0;
+  std::uint8_t reason = 0;            // a reason code; for a `drop` line, a mqtt::Drop
   std::uint8_t flags = 0;
 
   std::uint8_t qos() const { return qos_and_handling & 3; }

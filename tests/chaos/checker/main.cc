@@ -30,6 +30,7 @@ constexpr const char* kUsage =
     "  --weak-groups          a member of a group may lose any messages with its session\n"
     "  --weak-wills           a kill may lose wills of sessions with expiry 0\n"
     "  --weak-transients      clients with expiry 0 may suffer when several nodes fail at once\n"
+    "  --limits               limits are set, so a reported drop for lack of room is no loss\n"
     "  --silence FROM-UNTIL   nodes lost each other, in us of the history; may be repeated\n"
     "  --strict               one order for all QoS, one copy for overlapping subscriptions\n"
     "  --one-copy             only the latter\n"
@@ -70,6 +71,8 @@ Result<CommandLine> parse(const std::vector<std::string>& args) {
       out.options.weak_wills = true;
     } else if (arg == "--weak-transients") {
       out.options.weak_transients = true;
+    } else if (arg == "--limits") {
+      out.options.has_limits = true;
     } else if (arg == "--one-copy") {
       out.options.one_copy = true;
     } else if (arg == "--strict") {

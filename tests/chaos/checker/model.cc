@@ -343,7 +343,7 @@ void Model::collect_drops() {
     names[history.sessions[s].tenant + '/' + history.sessions[s].client] = s;
   }
   for (const Event& e : history.events) {
-    if (e.kind != Kind::kDrop && e.kind != Kind::kDrops) continue;
+    if (e.kind != Kind::kDrop && (e.kind != Kind::kDrops || !options.has_limits)) continue;
     if (e.kind == Kind::kDrops && e.text == kNone) {
       global_drops += e.number;
       continue;
@@ -352,11 +352,29 @@ void Model::collect_drops() {
     if (it == names.end()) continue;
     if (e.kind == Kind::kDrop) {
       named_drops.emplace_back(e.message, it->second);
+      if (excuses(e)) excusing_drops.push_back(named_drops.back());
     } else {
       sessions[it->second].reported_drops += e.number;
     }
   }
   std::sort(named_drops.begin(), named_drops.end());
+  std::ranges::sort(excusing_drops);
+}
+
+bool Model::excuses(const Event& drop) const {
+  switch (mqtt::kDropReasons[drop.reason].ground) {
+    case mqtt::Ground::asked:
+      return options.has_limits;
+    case mqtt::Ground::demanded:
+    case mqtt::Ground::revoked:
+      return true;
+    // The history shows these by itself. So a clean session that has overflowed, and is still
+    // connected, has no excuse.
+    case mqtt::Ground::ended:
+    case mqtt::Ground::qos0:
+      return false;
+  }
+  std::unreachable();
 }
 
 std::span<const Delivery> Model::deliveries_of(std::uint32_t message) const {

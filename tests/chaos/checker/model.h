@@ -128,6 +128,7 @@ class Model {
   std::vector<Silence> partitions;  // from `apart` to `joined`; slow and lossy links count, too
   std::vector<Silence> silences;    // from both the options and the history
   std::vector<std::pair<std::uint32_t, std::uint32_t>> named_drops;  // (message, session), sorted
+  std::vector<std::pair<std::uint32_t, std::uint32_t>> excusing_drops;  // those that excuses()
   std::uint64_t global_drops = 0;
   /// Indexed by event. True for a delivery that a correct client would hand to its application as a
   /// new message.
@@ -157,6 +158,8 @@ class Model {
   std::span<const std::uint32_t> subscriptions_of(std::uint32_t filter,
                                                   std::uint32_t session) const;
   bool drop_reported(std::uint32_t message, std::uint32_t session) const;
+  /// True if the reason of this `drop` line excuses the loss of an acknowledged message.
+  bool excuses(const Event& drop) const;
   /// The first kill or stop at or after `time`, or null. If `node` is given, only events that
   /// affect it count.
   const BrokerEvent* next_down(std::uint64_t time, std::uint32_t node = kNone) const;

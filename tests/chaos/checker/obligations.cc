@@ -6,7 +6,7 @@
 //   all acked messages must have arrived.
 // * It did not end in between.
 // * The message did not expire.
-// If such a message is missing, the broker must have reported a drop.
+// If such a message is missing, the broker must have reported a drop, for a reason that P1 allows.
 #include <algorithm>
 #include <unordered_map>
 
@@ -105,7 +105,7 @@ class Obligations {
     }
     seen_.push_back(sub.session);
     report_.judge(Invariant::kAtLeastOnce);
-    if (model_.drop_reported(message, sub.session)) {
+    if (std::ranges::binary_search(model_.excusing_drops, std::pair(message, sub.session))) {
       report_.judge(Invariant::kVisibleDrops);
     } else {
       lost_[sub.session].push_back({message, sub.suback, drained->event});

@@ -4,7 +4,7 @@
 // * I3: an ordered group as a whole gets each topic's messages in order.
 //
 // While a group has members, a message may be lost in only two ways. Either the broker has reported
-// its drop, or it was in flight at QoS 2 to a member whose session ended.
+// a drop that P1 allows, or it was in flight at QoS 2 to a member whose session ended.
 #include <algorithm>
 #include <map>
 #include <set>
@@ -25,7 +25,8 @@ class Shared {
                                  [](const Filter& f) { return !f.group.empty(); });
     if (!any) return;
     for (const Event& e : model_.history.events) {
-      if (e.kind == Kind::kDrop) drops_.emplace(e.message, model_.history.texts[e.text]);
+      if (e.kind == Kind::kDrop && model_.excuses(e))
+        drops_.emplace(e.message, model_.history.texts[e.text]);
     }
     for (const Event& e : model_.history.events) {
       if (e.kind != Kind::kPub || e.has(kEmpty)) continue;
@@ -236,7 +237,7 @@ class Shared {
 
   const Model& model_;
   Report& report_;
-  // The drops that the broker has reported, as pairs of a message index and "tenant/id".
+  // The reported drops that P1 allows, as pairs of a message index and "tenant/id".
   std::set<std::pair<std::uint32_t, std::string>> drops_;
   /// The most recent delivery event for each (filter, topic, publisher). Redeliveries do not count.
   std::map<std::tuple<std::uint32_t, std::uint32_t, std::uint32_t>, std::uint32_t> latest_;
