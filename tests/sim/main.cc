@@ -116,6 +116,8 @@ bool sane(const BatchResult& batch) {
     enough = sane(batch.of(World::kRoom), {{Count::kAcked, 50}}, {Fault::kCrash, Fault::kDrift}) &&
              enough;
   }
+  if (batch.of(World::kRoom)[Count::kSeeds] >= 4)
+    enough = sane(batch.of(World::kRoom), {{Count::kShares, 0.25}}, {}) && enough;
   for (const World world : {World::kWorkers, World::kReceipts, World::kMixed}) {
     if (batch.of(world)[Count::kSeeds] >= 100)
       enough = sane(batch.of(world), {{Count::kAcked, 50}}, {Fault::kCrash}) && enough;

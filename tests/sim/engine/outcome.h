@@ -34,8 +34,9 @@ enum class Count : std::uint8_t {
   kLost,
   kSyncs,
   kServed,  ///< checks for stale reads, made on replicas that hold a serve lease
+  kShares,  ///< runs in which an absent receiver has reached its share, and refused publishes
 };
-inline constexpr std::size_t kCounts = 17;
+inline constexpr std::size_t kCounts = 18;
 const char* name_of(Count count);
 
 struct Stats {

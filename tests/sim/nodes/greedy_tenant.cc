@@ -13,6 +13,8 @@ constexpr std::size_t kBulkBytes = 8000;
 constexpr std::uint64_t kReserveBytes = 4 << 20;
 constexpr std::uint32_t kOneDay = 86'400;
 constexpr Micros kGlance = 20 * kMillisecond;
+/// The prefix of the topics whose receivers are absent.
+constexpr const char* kHoard = "hoard/";
 
 }  // namespace
 
@@ -28,18 +30,19 @@ GreedyTenant::GreedyTenant(MqttCluster& cluster, MqttStage& stage, Operator& by,
   manage_queue(queue::Declare{{.max_bytes = random.between(10, 100) * kBulkBytes}});
   for (std::uint64_t n = random.between(3, 8); n > 0; --n) {
     const std::string group = random.one_in(2) ? "$share/hoard" + std::to_string(n) + "/" : "";
-    absent_.push_back(&abandon(group + std::string(kTraced)));
+    absent_.push_back(&abandon(group + kHoard + "#"));
   }
   // These would get a publish that is refused too late.
   stage.run(stay(new_session(0), "jobs/#"));
   stage.run(stay(new_session(0), "kept/#"));
+  stage.run(stay(new_session(0), "hoard/#"));
   // Messages pass through these while the tenant is full.
   stage.run(stay(abandon("flow/#"), ""));
   stage.run(stay(abandon("$share/flow/flow/#"), ""));
-  // Publishers to kTraced are transient, because a repeat of a dropped message may arrive.
   for (const Flood& kind :
-       {Flood{"hoard/"}, Flood{"hoard/"}, Flood{"jobs/"}, Flood{"jobs/", false, kOneDay},
-        Flood{"flow/", false, kOneDay}, Flood{"kept/", true}})
+       {Flood{kHoard, false, kOneDay}, Flood{kHoard, false, 0, codec::Version::v311},
+        Flood{"jobs/"}, Flood{"jobs/", false, kOneDay}, Flood{"flow/", false, kOneDay},
+        Flood{"kept/", true}})
     stage.run(flood(kind));
 }
 
@@ -48,20 +51,31 @@ GreedyTenant::GreedyTenant(MqttCluster& cluster, MqttStage& stage, Operator& by,
 Script GreedyTenant::flood(Flood kind) {
   Random& random = stage_.random();
   MqttSession& session = new_session(kind.session_expiry_s);
+  session.version = kind.version;
   if (kind.prefix == "flow/") session.padding = 100;
   const Micros pause = random.between(30, 200) * kMillisecond;
   ++floods_;
+  // Retained messages would often fill the tenant before an absent receiver has its share.
+  const bool waits = kind.retains && !random.one_in(4);
+  while (waits && is_greedy_ && !is_hoard_refused_) co_await stage_.pass(kGlance);
   while (is_greedy_) {
     MqttConnection& connection = stage_.connect(session);
     while (!connection.is_closed() && (is_greedy_ || !session.outgoing.empty())) {
       co_await stage_.pass_up_to(pause);
       was_full_ |= kind.retains && connection.refused > 0;
+      if (kind.prefix == kHoard && connection.last_refusal.contains("its share")) {
+        is_hoard_refused_ = true;
+        has_filled_a_share_ |= !connection.last_refusal.starts_with("the tenant");
+      }
       for (std::uint64_t n = random.below(6); n > 0 && is_greedy_; --n) {
         if (connection.room() == 0 || session.outgoing.size() >= 8) break;
-        connection.publish(kind.prefix + std::to_string(stage_.history.last_message() + 1),
-                           random.one_in(2) ? codec::QoS::at_least_once : codec::QoS::exactly_once,
-                           kind.retains, false,
-                           random.one_in(5) ? std::optional(2U) : std::nullopt);
+        // Order is checked within a topic. An expired message may be resent out of order.
+        const bool expires = random.one_in(5);
+        const bool is_in_order = kind.prefix == kHoard && !expires;
+        connection.publish(
+            kind.prefix + std::to_string(is_in_order ? 0 : stage_.history.last_message() + 1),
+            random.one_in(2) ? codec::QoS::at_least_once : codec::QoS::exactly_once, kind.retains,
+            false, expires ? std::optional(2U) : std::nullopt);
       }
     }
     co_await stage_.pass_up_to(100 * kMillisecond);
@@ -180,7 +194,7 @@ bool GreedyTenant::has_room_for_all(const MqttNode& node) const {
 
 void GreedyTenant::make_room() {
   stage_.paused = false;
-  expect("the tenant never becomes full", [this] { return was_full_; });
+  expect("the tenant never becomes full", [this] { return was_full_ && is_hoard_refused_; });
   // The room of an absent node is only estimated. If tenants have exceeded their shares of its
   // disk meanwhile, it may stay behind (docs/known-gaps.md).
   for (const MqttNode* node : by_.members()) {
@@ -215,9 +229,10 @@ void GreedyTenant::expect_full_service() {
   for (const char* filter : {"again/#", "again/+", "$share/again/again/#"}) abandon(filter);
   MqttConnection& writer = connect(new_session(0));
   writer.publish("again/1", codec::QoS::exactly_once);
+  writer.publish("hoard/0", codec::QoS::at_least_once);
   writer.publish("jobs/1", codec::QoS::at_least_once);
   writer.publish("kept/1", codec::QoS::at_least_once, true);
-  expect("full service does not return", [&] { return writer.acked == 3; });
+  expect("full service does not return", [&] { return writer.acked == 4; });
 }
 
 Violation GreedyTenant::clean_up() {

@@ -299,7 +299,8 @@ class MixedWorld {
 
   void set_quotas(bool are_tight) {
     constexpr const char* kLimits[] = {"TotalQueueBytes", "TotalPersistentSessionSpaceBytes"};
-    const bool by_disk = are_tight && random_.one_in(2);
+    const bool by_disk = are_tight && (random_.one_in(2) || options_.seed % 4 < 2);
+    has_set_total_ |= are_tight && !by_disk;
     const std::uint64_t tight = are_tight && !by_disk ? random_.below(2) : std::size(kLimits);
     for (unsigned i = 0; i < std::size(kLimits); ++i) {
       const std::string value = i == tight ? std::to_string(random_.between(10'000, 100'000)) : "";
@@ -333,8 +334,8 @@ class MixedWorld {
           : has_[kQueue] && !came[kJobs] && !came[kDeadJobs]     ? "a worker or the dead letters"
           : has_[kStream] && !has_[kRetention] && !came[kReplay] ? "the stream's reader"
           : has_[kRule] && !came[kRows] && !came[kDeadRows]      ? "the rule's rows or dead letters"
-          : has_[kShared] && !has_[kQuotas] && !came[kMember]    ? "the group"
-          : !has_[kQuotas] && !came[kPlain]                      ? "the session"
+          : has_[kShared] && !has_set_total_ && !came[kMember]   ? "the group"
+          : !has_set_total_ && !came[kPlain]                     ? "the session"
                                                                  : nullptr;
       if (lacks != nullptr)
         return "message " + std::to_string(number) + " has not reached " + lacks;
@@ -378,6 +379,7 @@ class MixedWorld {
   Shop shop_{draw_nodes(), 2};
   OperatorRequests requests_{shop_, random_.fork()};
   unsigned limits_lifted_ = 0;  // a bit for each that the cluster has confirmed
+  bool has_set_total_ = false;
   std::deque<Client> clients_;
   std::map<std::uint64_t, Fate> fates_;  // by the number of the message
   std::size_t connacks_before_ = 0;

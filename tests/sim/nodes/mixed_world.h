@@ -4,8 +4,9 @@
 // meanwhile.
 //
 // At the end, each acknowledged message must have reached each of its receivers, or their dead
-// letters. Only two are owed less. Under quotas, a session or group may drop (principle 5). A
-// stream whose limits were lowered must keep what those allow, and give it to a new reader.
+// letters, also if the disks were full. Only two are owed less. A session or group may drop once an
+// operator has set a total. A stream whose limits were lowered must keep what those allow, and give
+// it to a new reader.
 #pragma once
 
 #include "tests/sim/nodes/roaming.h"

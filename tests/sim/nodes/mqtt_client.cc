@@ -274,6 +274,7 @@ void MqttConnection::on_ack(const codec::Ack& ack) {
   }
   if (!codec::is_error(ack.reason)) ++history_.acked;
   ++(codec::is_error(ack.reason) ? refused : acked);
+  if (ack.reason_string) last_refusal = *ack.reason_string;
   std::erase_if(session_.outgoing,
                 [&ack](const auto& one) { return one.packet_id == ack.packet_id; });
 }

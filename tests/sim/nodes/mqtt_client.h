@@ -155,6 +155,7 @@ class MqttConnection final : public MqttClientEnd {
   std::string fault;                         // a protocol error found in the broker's output
   std::size_t acked = 0;                     // publishes that the broker has taken
   std::size_t refused = 0;                   // and those that it has answered with an error
+  std::string last_refusal;                  // the Reason String of the latest one
 
  private:
   void on_bytes(std::string_view bytes) override;

@@ -26,6 +26,15 @@ std::string full_queue_in(const std::string& reason) {
   return end == std::string::npos ? "" : reason.substr(begin, end - begin);
 }
 
+/// A trace has only the words of a reason. Unknown ones count as lack of room.
+mqtt::Drop reason_of(const trace::Record& dropped) {
+  using namespace session;
+  for (const Loss& loss : {kNotAuthorized, kOutside, kQos0Slow, kTooLarge, kQueueFull, kNoShare}) {
+    if (dropped.reason == loss.words) return loss.reason;
+  }
+  return dropped.client.empty() ? mqtt::Drop::group_full : mqtt::Drop::inbox_full;
+}
+
 }  // namespace
 
 // -- loops
@@ -98,7 +107,8 @@ void MqttNode::read_trace(Loop& loop) {
       if (line.what != trace::What::dropped || line.reason == session::kExpired.words) continue;
       const std::string loser = line.client.empty() ? full_queue_in(line.reason) : line.client;
       if (!loser.empty())
-        on_drop(auth::kDefaultTenant, loser, line.topic.substr(line.topic.rfind('/') + 1));
+        on_drop(auth::kDefaultTenant, loser, line.topic.substr(line.topic.rfind('/') + 1),
+                reason_of(line));
     }
     loop.traced = answer.last;
     more = answer.more;

@@ -328,7 +328,8 @@ class MqttNode final : private broker::Shared {
   tenant::Amount capacity = kBoundless;
   /// Called when the broker reports a dropped message. `client` is the id of a client or of a
   /// queue.
-  std::function<void(std::string_view tenant, const std::string& client, std::string_view payload)>
+  std::function<void(std::string_view tenant, const std::string& client, std::string_view payload,
+                     mqtt::Drop why)>
       on_drop;
   /// Called when other nodes end this node's liveness epoch, even if this node is unaware of it.
   std::function<void()> on_epoch_over;

@@ -30,7 +30,8 @@ class MqttNode::ClientLog final : public broker::ClientLog {
   void stuck(mqtt::TimeMs, const broker::Connection& connection, const mqtt::Publication& message,
              std::uint32_t, bool dropped) override {
     if (dropped && node.on_drop)
-      node.on_drop(message.tenant(), connection.session().client_id(), message.payload());
+      node.on_drop(message.tenant(), connection.session().client_id(), message.payload(),
+                   mqtt::Drop::set_aside);
   }
   void takeover_loop(mqtt::TimeMs, const broker::Connection&, std::string_view) override {}
   bool wants_details() const override { return false; }

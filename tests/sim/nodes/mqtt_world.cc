@@ -34,7 +34,8 @@ constexpr Micros kLeaderless = 3 * kSecond;
 /// connection (see mqtt_links.cc), and then reconnect and resend the lost frames.
 constexpr Micros kCaughtUp = 6 * kSecond;
 
-// Nodes trace these topics, so that the checker hears of each message that a full queue drops.
+// Only the workloads of these topics have limits. Nodes trace them, so that the checker hears of each
+// message that a full queue drops. In all other runs, nothing excuses a drop for lack of room.
 constexpr std::string_view kOfSmallGroups = "w4/#";
 constexpr std::string_view kOfFullQueues = "w8/#";
 
@@ -102,6 +103,7 @@ class MqttWorld {
     for (const auto& node : cluster_.nodes) {
       outcome.stats[Count::kSyncs] += node->disk().counters().syncs;
     }
+    outcome.stats[Count::kShares] = greedy_ && greedy_->has_filled_a_share() ? 1 : 0;
     outcome.stats[Count::kSplits] = operator_.members().front()->inbox_splits();
     return outcome;
   }
@@ -285,6 +287,7 @@ class MqttWorld {
     if (!history.ok()) return {"history", history.error().message};
     checker::Options options;
     options.one_copy = true;
+    options.has_limits = !options_.node.traced.empty();
     if (greedy_) options.modest_tenant = kModestTenant;
     options.silences = silences_;
     options.eps_us = !silences_.empty() ? kApart
@@ -400,8 +403,6 @@ MqttOptions draw_mqtt_options(std::uint64_t seed, std::uint32_t nodes) {
   options.crashes = static_cast<std::uint32_t>(random.below(4));
   options.load_time = random.between(3, 10) * kSecond;
   config::MqttOptions& mqtt = options.node.config.mqtt;
-  mqtt.max_queued_messages = 10'000'000;  // so high that nothing is dropped, and any loss is a bug
-  mqtt.max_queued_bytes = 4'000'000'000;
   mqtt.publisher_credit = std::uint64_t{1} << random.between(10, 20);
   mqtt.write_buffer_low = std::uint64_t{1} << random.between(9, 18);
   mqtt.write_buffer_high = mqtt.write_buffer_low * 4;
@@ -446,7 +447,7 @@ void run_out_of_room(MqttOptions& options) {
   // A paused node takes all entries that were in flight. They keep their default ratio to the
   // reserve, which is 4 MiB here.
   node.raft_inflight_bytes /= node.config.node.disk_reserve_bytes / (4 << 20);
-  node.traced = GreedyTenant::kTraced;
+  node.traced.clear();
   node.config.mqtt.max_group_bytes = config::MqttOptions{}.max_group_bytes;
   // Megabytes must pass within seconds, and the modest tenant's readers must keep up.
   node.network_delay = std::min<Micros>(node.network_delay, 512);

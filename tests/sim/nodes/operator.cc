@@ -58,8 +58,9 @@ void Operator::start(MqttNode& node) {
   kept_down_.erase(node.id());
   if (node.is_up()) return;
   node.on_drop = [this](std::string_view tenant, const std::string& client,
-                        std::string_view payload) {
-    stage_.history.log("drop id=" + client + tenant_field(tenant) + " m=" + std::string(payload));
+                        std::string_view payload, mqtt::Drop why) {
+    stage_.history.log("drop id=" + client + tenant_field(tenant) + " m=" + std::string(payload) +
+                       " why=" + mqtt::label_of(why));
   };
   // Log the end of a node's liveness epoch as a kill, because the effect on its clients is the
   // same.
