@@ -30,8 +30,7 @@ class SmallNodes(contextlib.ExitStack):
 
     def __init__(self, *sizes, reserve=RESERVE):
         super().__init__()
-        self.env = {"node.disk_reserve_bytes": reserve, "mqtt.max_queued_bytes": 1 << 30,
-                    "mqtt.max_queued_messages": 100_000}
+        self.env = {"node.disk_reserve_bytes": reserve}
         self.cluster, self.nodes = None, [None]
         with contextlib.ExitStack() as stack:
             self.disks = [stack.enter_context(SmallDisk(size * MB, 0)) for size in sizes]
