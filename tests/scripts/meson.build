@@ -6,8 +6,8 @@ script_runner = executable('script',
   include_directories: root, implicit_include_directories: false,
   link_whole: hot_units, link_with: sim_lib,
   dependencies: [cold_unit, allocator, commands, actors, sim_dependencies, dependency('sqlite3')])
-foreach folder : ['access', 'api', 'cluster', 'devices', 'operators', 'problems', 'protocol',
-                  'queues', 'retained', 'sessions', 'setup', 'streams', 'tenants']
+foreach folder : ['access', 'api', 'cluster', 'devices', 'kept', 'operators', 'problems',
+                  'protocol', 'queues', 'retained', 'sessions', 'setup', 'streams', 'tenants']
   place = meson.current_source_dir() / folder
   test('scripts-' + folder, script_runner, args: [place], suite: 'scripts', timeout: 120)
   test('more scripts-' + folder, script_runner, args: [place, '--seed', '2', '--seeds', '2'],
