@@ -3,13 +3,14 @@
 Needs the right to mount a tmpfs; it is skipped otherwise.
 """
 
+import json
 import os
 import sys
 
 from tests.wire.harness import OWN, main, memory, slow
 from tests.wire.messages import leave, quiet, take_one
 from tests.wire.storage.small_nodes import FULL, MB, PAYLOAD, SmallNodes, send
-from tools.testbed import ask, check, equal, until
+from tools.testbed import check, equal, run, until
 from tools.testbed.packets import puback, publish
 
 DISK_MB = 100
@@ -50,7 +51,8 @@ class Device:
 
 
 def is_named(site):
-    problems = ask(site.disks[0].data, "problems")["problems"]
+    _, out, _ = run("ctl", "--data", site.disks[0].data, "--json", "problems")
+    problems = json.loads(out)["problems"]
     return any(one["kind"] == "backlog_grows" and "collector" in one["subject"] for one in problems)
 
 
