@@ -29,7 +29,8 @@ class Check {
     }
     if (loaded_.options.node.data_dir.empty()) {
       fail("port", std::to_string(cluster_.port),
-           "a node of a cluster needs a [node] data_dir; without one, restarting the nodes one "
+           "a node of a cluster needs a [node] data_dir; with an empty one, restarting the nodes "
+           "one "
            "after the other would lose everything");
     }
     if (errors_.empty()) check_exposure();

@@ -89,7 +89,8 @@ bool has_same_value(const Key& key, const Options& a, const Options& b, std::siz
 }
 
 std::string reference() {
-  const Options defaults;
+  Options defaults;
+  defaults.node.data_dir = kDefaultDataDir;
   std::string out;
   std::string_view section;
   for (const Key& key : keys()) {

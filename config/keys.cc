@@ -62,8 +62,8 @@ constexpr Key kKeys[] = {
   {"node", "workers", in<kNode, &N::workers>, 0, 1024, "",
    "threads of the actor scheduler; 0 = half of the cores", {}},
   {"node", "data_dir", in<kNode, &N::data_dir>, 0, kMaxPath, "",
-   "directory of this node: identity, log and data; empty = keep everything in memory and start "
-   "from nothing each time", {}},
+   "directory of this node: identity, log and data; a relative one is in the working directory; "
+   "empty = keep everything in memory and start from nothing each time", {}},
   {"node", "founding_level", in<kNode, &N::founding_level>, 0, kLevelNow, "",
    "level of the data formats with which this node begins a new cluster, or new data of its own; "
    "at least 3, or 0 = the newest", {}},

@@ -254,6 +254,8 @@ class Loader {
     if (errors_.empty()) check_public_address();
     if (errors_.empty()) check_founding_level();
     if (errors_.empty()) check_listeners();
+    // After that check: the default directory is no sign that an operator means to add users.
+    if (!loaded_.origins.contains("node.data_dir")) use_default_data_dir();
     if (errors_.empty()) check_bridges();
     if (errors_.empty()) check_queues();
     if (errors_.empty()) check_secrets();
@@ -362,6 +364,14 @@ class Loader {
         text->replace(at, kNameMark.size(), options.node.name);
       }
     }
+  }
+
+  void use_default_data_dir() {
+    NodeOptions& node = loaded_.options.node;
+    node.data_dir = default_data_dir(node.name);
+    if (!node.name.contains('/')) return;
+    errors_.push_back(origin_of("node", "name") + ": [node] name = " + quoted(node.name) +
+                      ": cannot name the data directory; " + kDataDirAdvice);
   }
 
   void check_founding_level() {
@@ -621,6 +631,10 @@ Result<DefinitionsFile> load_definitions(const ConfigFile& file) {
 bool set_field(const Key& key, const Field& field, const DefinitionValue& value) {
   if (std::holds_alternative<StringList*>(field)) return assign(key, field, value);
   return value.size() == 1 && assign(key, field, Untyped{value.front()});
+}
+
+std::string default_data_dir(std::string_view node_name) {
+  return std::string(kDefaultDataDir).replace(0, kNameMark.size(), node_name);
 }
 
 std::string find_data_dir(std::string_view file_text,

@@ -68,6 +68,12 @@ Result<DefinitionsFile> load_definitions(const ConfigFile& file);
 /// Writes `value` to the field if the key allows it.
 bool set_field(const Key& key, const Field& field, const DefinitionValue& value);
 
+/// The data directory of a node whose configuration has none, and the advice if that is unusable.
+std::string default_data_dir(std::string_view node_name);
+inline constexpr const char* kDataDirAdvice =
+    "add `data_dir = \"DIRECTORY\"` to [node], or `data_dir = \"\"` to keep everything in memory "
+    "(--data, --memory)";
+
 /// Returns `node.data_dir` of a configuration that may have errors elsewhere; empty if unset.
 std::string find_data_dir(std::string_view file_text,
                           const std::vector<std::pair<std::string, std::string>>& environment);

@@ -17,12 +17,15 @@ namespace skald::config {
 
 enum class NodeRole : std::uint8_t { core, edge };
 
+/// load() puts this into a `node.data_dir` that nobody has set.
+inline constexpr const char* kDefaultDataDir = "{name}.data";
+
 /// `[node]`
 struct NodeOptions {
   std::string name = "skald";
   std::uint32_t loops = 0;
   std::uint32_t workers = 0;
-  std::string data_dir;
+  std::string data_dir;  ///< empty: everything is in memory
   std::uint32_t founding_level = 0;
   std::uint64_t disk_reserve_bytes = 256 << 20;
   std::uint64_t queue_memory_bytes = 0;

@@ -438,10 +438,17 @@ class Node {
   }
 
   Status open_directory() {
-    if (state_.options.node.data_dir.empty()) return {};
-    files_.begin(state_.options.node.data_dir, state_.options.node.disk_reserve_bytes);
+    const config::NodeOptions& node = state_.options.node;
+    if (node.data_dir.empty()) {
+      log_info("keeps everything in memory: a restart loses all sessions and messages");
+      return {};
+    }
+    files_.begin(node.data_dir, node.disk_reserve_bytes);
     state_.disk_room = [this] { return files_.room(); };
-    return data_.open();
+    const Status opened = data_.open();
+    if (opened || opened.error().is_damage || node.data_dir != config::default_data_dir(node.name))
+      return opened;
+    return Error{opened.error().message + "; " + config::kDataDirAdvice};
   }
 
   Status open_cluster() {

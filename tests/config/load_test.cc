@@ -124,8 +124,24 @@ bool has_partner(const Key& key) {
 BOOST_AUTO_TEST_CASE(defaults_need_nothing) {
   const Result<Loaded> loaded = load({});
   BOOST_REQUIRE(loaded.ok());
-  BOOST_TEST((loaded->options == Options{}));
+  Options expected;
+  expected.node.data_dir = "skald.data";
+  BOOST_TEST((loaded->options == expected));
   BOOST_TEST(loaded->origins.empty());
+}
+
+BOOST_AUTO_TEST_CASE(the_data_directory_is_named_after_the_node) {
+  const auto directory = [](const std::string& keys) {
+    const Result<Loaded> loaded = testing::load_text("[node]\n" + keys);
+    return loaded ? loaded->options.node.data_dir : loaded.error().message;
+  };
+  BOOST_TEST(directory("name = 'n1'") == "n1.data");
+  BOOST_TEST(directory("name = '..'") == "...data");
+  BOOST_TEST(directory("name = 'n1'\n[cluster]\nport = 7880") == "n1.data");
+  BOOST_TEST(directory("data_dir = ''") == "");
+  BOOST_TEST(directory("name = '../n1'\ndata_dir = 'mine'") == "mine");
+  BOOST_TEST(
+      contains(directory("name = '../n1'"), "cannot name the data directory; add `data_dir"));
 }
 
 BOOST_AUTO_TEST_CASE(each_row_fits_its_field_and_its_default) {

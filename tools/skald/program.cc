@@ -60,6 +60,7 @@ struct NodeArguments {
   std::optional<std::string> port;
   std::optional<std::string> data;
   std::optional<std::string> restore;
+  bool in_memory = false;
   bool trusts_clock = false;
   bool check = false;
   bool print_config = false;
@@ -72,8 +73,11 @@ void add_node_command(CLI::App& app, NodeArguments& arguments) {
   node->add_option("--config", arguments.config, "TOML file; every key has a default")
       ->envname(kConfigVariable);
   node->add_option("--port", arguments.port, "listen on localhost:PORT only");
-  node->add_option("--data", arguments.data,
-                   "directory for all state; without it, everything is in memory");
+  CLI::Option* data = node->add_option("--data", arguments.data,
+                                       "directory for all state; by default NODE_NAME.data");
+  node->add_flag("--memory", arguments.in_memory,
+                 "keep everything in memory, so that a restart loses it")
+      ->excludes(data);
   CLI::Option* restore =
       node->add_option("--restore", arguments.restore,
                        "start a new cluster from a file written by `skald ctl backup`");
@@ -113,6 +117,7 @@ skald::Result<skald::config::Loaded> load(NodeArguments& arguments) {
   if (arguments.data) {
     request.overrides.push_back({"--data", "node", "data_dir", *arguments.data});
   }
+  if (arguments.in_memory) request.overrides.push_back({"--memory", "node", "data_dir", ""});
   return skald::tools::load_checked(request);
 }
 
@@ -126,7 +131,10 @@ bool find_data(std::string& data) {
     node.config = file;
   const auto loaded = load(node);
   if (loaded) {
-    data = loaded->options.node.data_dir;
+    const std::string& directory = loaded->options.node.data_dir;
+    if (std::error_code ignored;
+        loaded->origins.contains("node.data_dir") || std::filesystem::exists(directory, ignored))
+      data = directory;
   } else {
     const auto file = skald::config::read_config_file(node.config.value_or(""));
     data = skald::config::find_data_dir(file ? file->text : "", environment());
@@ -135,7 +143,7 @@ bool find_data(std::string& data) {
     if (!loaded) std::fprintf(stderr, "%s\n", loaded.error().message.c_str());
     std::fputs(
         "--data is required, unless SKALD_NODE__DATA_DIR or the file in SKALD_CONFIG names the "
-        "data directory\n",
+        "data directory, or the node keeps its data in this working directory\n",
         stderr);
   }
   return !data.empty();
@@ -219,7 +227,7 @@ void warn_of_sinks(const skald::config::Options& options) {
                    skald::config::escaped(what).c_str());
     };
     if (const auto whole = skald::actors::with_secrets(one); !whole) warn(whole.error().message);
-    if (options.node.data_dir.empty()) warn("without [node] data_dir, a restart loses its queue");
+    if (options.node.data_dir.empty()) warn("with an empty data_dir, a restart loses its queue");
   }
 }
 

@@ -68,6 +68,19 @@ class NodeConfig:
             file.write(self.text())
 
 
+def _names_data_dir(arguments, environment):
+    """Whether the command line, the environment or the file says where the node keeps its data."""
+    arguments = [str(word) for word in arguments]
+    if "SKALD_NODE__DATA_DIR" in environment or {"--data", "--memory"} & set(arguments):
+        return True
+    path = (arguments[arguments.index("--config") + 1] if "--config" in arguments
+            else environment.get("SKALD_CONFIG", ""))
+    if not os.path.isfile(path):
+        return False
+    with open(path, "rb") as file:
+        return b"data_dir" in file.read()
+
+
 class Node(Server):
     """Starts `skald node ARGUMENTS`, by default on a free port of loopback.
 
@@ -79,6 +92,8 @@ class Node(Server):
     Otherwise it has `loops` loops (None: its default) and logs at the level info, and the variables
     SKALD_* of `environment` do not count.
     `options`: those of Server. With a `log_file`, only `port` tells when the node serves.
+
+    Unless it has a `cwd` of its own or is given a data directory, it keeps everything in memory.
     """
 
     program = os.path.join(ROOT, "build", "skald")  # for nodes that name no other
@@ -99,6 +114,8 @@ class Node(Server):
         for key, value in (env or {}).items():
             if value is not None:
                 environment["SKALD_" + key.upper().replace(".", "__")] = str(value)
+        if not options.get("cwd") and not _names_data_dir(arguments, environment):
+            environment["SKALD_NODE__DATA_DIR"] = ""  # unlike --memory, old releases know this
         command = [*wrapper, self.program, "node", *(arguments or ("--port", "0"))]
         if descriptors:
             command = ["sh", "-c", f'ulimit -n {descriptors} && exec "$@"', "sh", *command]
