@@ -1,7 +1,12 @@
 // The plans of commands about nodes, ranges, balancers and problems.
+#include <set>
+
 #include "config/base/hex.h"
+#include "config/base/release.h"
+#include "config/problems/symptoms.h"
 #include "mqtt/operations/admin/cluster_commands.h"
 #include "mqtt/operations/admin/plans/plans.h"
+#include "mqtt/protocol/topic/topic.h"
 
 namespace skald::admin {
 namespace {
@@ -46,6 +51,29 @@ Difference of_problems(const SomeProblems& which, const char* action) {
   Difference effect{"problem", which.tenant, which.kind, action};
   if (!which.subject.empty()) effect.keys.push_back("subject = " + config::quoted(which.subject));
   return effect;
+}
+
+/// Tells what the raise to level 5 changes for clients, and names those with denied publishes.
+std::vector<std::string> notes_of_level_5(const Denials& recent) {
+  constexpr std::size_t kNamedMax = 20;
+  std::vector<std::string> notes = {
+      "sessions and shared groups lose their default caps; at its share of the disk, each refuses "
+      "publishes instead of dropping them",
+      "MQTT 3 sessions that have messages no longer end after 60 days",
+      "a clean session whose queue overflows with QoS 1 or 2 is disconnected",
+      "a denied MQTT 3 publish of QoS 1 or 2 closes its connection, unless "
+      "mqtt.acknowledge_denied is set"};
+  std::set<std::pair<std::string, std::string>> clients;
+  for (const DenialInfo& one : recent.denials) {
+    if (one.action != "publish" || one.topic.starts_with(topic::kBridgeStates) ||
+        !clients.emplace(one.tenant, one.client_id).second || clients.size() > kNamedMax)
+      continue;
+    notes.push_back("that may affect the client " + problem::shown(one.client_id) +
+                    " of the tenant " + one.tenant + ", which may not publish to " +
+                    problem::shown(one.topic));
+  }
+  if (clients.size() > kNamedMax || recent.more) notes.emplace_back("`skald ctl denials` has more");
+  return notes;
 }
 
 }  // namespace
@@ -103,7 +131,12 @@ void plan(const RaiseLevel& command, const Planning& planning) {
     Difference effect{"cluster", {}, {}, {}, {}, "keeps out older releases for ever"};
     compare(Values{{"level", std::to_string(planning.node.level())}},
             Values{{"level", std::to_string(to)}}, effect);
-    planning.has(std::move(effect));
+    if (allows(planning.node.level(), Feature::closes_for_loss) ||
+        !allows(to, Feature::closes_for_loss))
+      return planning.has(std::move(effect));
+    planning.look_up(ListDenials{.limit = kRowsMax}, [planning, effect](const Denials& recent) {
+      planning.done(Differences{{effect}, notes_of_level_5(recent)});
+    });
   };
   if (!planning.node.has_cluster()) return judged(planning.host.judge_level(command.to));
   planning.calls.command({Executor::cluster}, command, judged);  // it only judges
