@@ -54,6 +54,12 @@ class HttpTarget final : public Target {
     return outcome;
   }
 
+  /// A server of bare payloads would take an empty POST for a message.
+  Outcome probe_like(const sink::Row& row) override {
+    return sink::sends_bare_payloads(options()) ? Target::probe_like(row)
+                                                : request({}, CURLOPT_POST);
+  }
+
   /// Tests the server with an empty batch. With `format = "payload"`, sends HEAD instead of POST,
   /// because the server would take an empty POST for a message.
   Outcome examine() override {

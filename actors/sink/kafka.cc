@@ -186,6 +186,7 @@ class KafkaTarget final : public Target {
       outcome.kind =
           std::ranges::count(kOfRecords, code) > 0 ? Outcome::Kind::refused : Outcome::Kind::failed;
       outcome.why = words_of(code);
+      outcome.concerns_batch = true;  // Kafka names what is wrong with the records
     }
     return outcome;
   }

@@ -81,9 +81,32 @@ class PostgresqlTarget final : public Target {
     note_sending();
     Outcome outcome = run(statement(), arrays_of(batch, has_unicode()));
     if (outcome.kind == Outcome::Kind::failed) outcome.blame = sink::blame_of_sqlstate(state_);
+    outcome.proves_nothing = !has_written_;
+    if (is_ok(outcome) && has_written_) good_payload_ = batch.back()->payload;
     const bool lacks_value = outcome.kind == Outcome::Kind::refused && state_ == "23502";
     return lacks_value && !is_ok(check_columns()) ? failed(outcome.why, outcome.remote_text)
                                                   : outcome;
+  }
+
+  /// Writes the row with a good payload, and rolls that back. A statement without rows would need
+  /// neither a transaction id nor a value of a sequence, and run no trigger. Any error may come
+  /// before the one that all rows get, so only a success is evidence.
+  Outcome probe_like(const sink::Row& suspect) override {
+    if (link_.get() == nullptr) return Target::probe_like(suspect);
+    sink::Row row = suspect;
+    row.payload = good_payload_;
+    // A trigger may write the row elsewhere, which the statement's count would not show.
+    if (!submit(settings()) || !submit("BEGIN") || !submit("SET CONSTRAINTS ALL IMMEDIATE") ||
+        !submit(statement(), arrays_of({&row}, has_unicode())) ||
+        !submit("SELECT WHERE txid_current_if_assigned() IS NOT NULL") ||
+        PQpipelineSync(link_.get()) == 0 || !submit("ROLLBACK") || PQpipelineSync(link_.get()) == 0)
+      return broken();
+    const Outcome tried = read_to_sync();
+    if (tried.kind == Outcome::Kind::failed) return tried;
+    const bool has_written = is_ok(tried) && has_written_;
+    Outcome undone = read_to_sync();
+    undone.proves_nothing = !has_written;
+    return undone;
   }
 
   bool has_unicode() const {
@@ -93,9 +116,9 @@ class PostgresqlTarget final : public Target {
 
   /// Runs the statement for each message by itself, behind a savepoint, and commits the good ones.
   /// That takes two round trips. An error skips the commands up to the next sync, so only then does
-  /// ROLLBACK TO undo something.
+  /// ROLLBACK TO undo something. A message is bad only if something is written after it.
   Outcome sort_out(const sink::Batch& batch, Outcome refusal) override {
-    bool is_sent = submit("BEGIN") && submit(settings()) && submit("SAVEPOINT skald");
+    bool is_sent = submit(settings()) && submit("BEGIN") && submit("SAVEPOINT skald");
     for (const sink::Message* one : batch) {
       is_sent = is_sent && submit(statement(), arrays_of(sink::rows_of({one}), has_unicode())) &&
                 submit("RELEASE skald") && submit("SAVEPOINT skald") &&
@@ -103,14 +126,22 @@ class PostgresqlTarget final : public Target {
     }
     if (!is_sent) return broken();
     Outcome sorted = refusal;
+    std::size_t proven_rows = 0;
     for (const sink::Message* one : batch) {
       const Outcome own = read_to_sync();
       if (own.kind == Outcome::Kind::failed) return own;  // the connection ends, and undoes all
       if (!is_ok(own)) sorted.bad_rows[sorted.taken.size()] = {own.why, own.remote_text};
       sorted.taken.resize(sorted.taken.size() + one->row_count(), is_ok(own));
+      if (is_ok(own) && has_written_) proven_rows = sorted.taken.size();
     }
     const Outcome commit = run("COMMIT");
-    return !is_ok(commit) || sorted.bad_rows.empty() ? commit : sorted;
+    if (!is_ok(commit) || sorted.bad_rows.empty()) return commit;
+    const auto unproven = sorted.bad_rows.lower_bound(proven_rows);
+    if (unproven == sorted.bad_rows.end()) return sorted;
+    Outcome probed = probe_like(*sink::rows_of(batch)[unproven->first]);
+    probed.taken = sorted.taken;
+    if (probed.proves_nothing) sorted.bad_rows.erase(unproven, sorted.bad_rows.end());
+    return is_ok(probed) ? sorted : probed;
   }
 
   /// Fails if the table has an extra NOT NULL column that no default or trigger fills, because it
@@ -223,6 +254,7 @@ class PostgresqlTarget final : public Target {
   /// Returns the first error before the next sync, if any.
   Outcome read_to_sync() {
     Outcome outcome;
+    has_written_ = false;
     for (bool is_of_settings = true; PQstatus(link_.get()) != CONNECTION_BAD;) {
       if (const Outcome ready = outcome_of(link_.await_result()); !is_ok(ready)) return ready;
       const std::unique_ptr<PGresult, void (*)(PGresult*)> result(PQgetResult(link_.get()),
@@ -236,6 +268,7 @@ class PostgresqlTarget final : public Target {
       if (status == PGRES_PIPELINE_SYNC) return outcome;
       if (status != PGRES_COMMAND_OK && status != PGRES_TUPLES_OK && is_ok(outcome))
         outcome = outcome_of(result.get());
+      has_written_ |= !is_of_settings && *PQcmdTuples(result.get()) > '0';
       if (!is_of_settings && PQntuples(result.get()) > 0 && PQnfields(result.get()) > 0)
         value_ = PQgetvalue(result.get(), 0, 0);
     }
@@ -260,9 +293,11 @@ class PostgresqlTarget final : public Target {
   }
 
   sql::PostgresqlLink link_{[this] { return may_wait(); }};
-  std::string key_ = "id, time";  // the columns of the table's primary key
-  std::string state_;             // SQLSTATE of the last statement's error; empty: none
-  std::string value_;             // the first value that the last statement returned
+  std::string key_ = "id, time";    // the columns of the table's primary key
+  std::string state_;               // SQLSTATE of the last statement's error; empty: none
+  std::string value_;               // the first value that the last statement returned
+  bool has_written_ = false;        // a statement before the last sync has counted a row
+  std::string good_payload_ = "0";  // the last one written; at first, both JSON and a number
 };
 
 }  // namespace

@@ -132,7 +132,9 @@ void SinkThread::send(const sink::Batch& batch) {
     if (!made) return core_.answered({sink::Outcome::Kind::failed, made.error().message}, now_ms());
     target_ = std::move(*made);
   }
-  const sink::Outcome outcome = target_->send(batch, now_ms());
+  const sink::Message* const suspect = core_.suspect();
+  const sink::Outcome outcome =
+      suspect != nullptr ? target_->probe(*suspect) : target_->send(batch, now_ms());
   const bool has_failed = outcome.kind == sink::Outcome::Kind::failed;
   has_failed && !is_wanted() ? core_.close("it stops on this node", now_ms())
                              : core_.answered(outcome, now_ms());

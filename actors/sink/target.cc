@@ -108,6 +108,10 @@ sink::Outcome Target::send(const sink::Batch& batch, std::uint64_t now_ms) {
   });
 }
 
+sink::Outcome Target::probe(const sink::Message& suspect) {
+  return in_time([&] { return probe_like(*sink::rows_of({&suspect}).front()); });
+}
+
 sink::Outcome Target::test() {
   return in_time([this] { return examine(); });
 }

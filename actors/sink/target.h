@@ -33,6 +33,8 @@ class Target {
   /// Delivers the batch to the target, and returns within `timeout_ms`. With an empty batch it only
   /// connects, and runs the checks that need no message. `now_ms` is of the sink::Sink's clock.
   Outcome send(const sink::Batch& batch, std::uint64_t now_ms);
+  /// Sends something harmless that shows whether the target refuses more than this message.
+  Outcome probe(const sink::Message& suspect);
   /// Tests the target for an operator. On success, `why` says what was checked.
   Outcome test();
 
@@ -44,6 +46,7 @@ class Target {
   /// Gets a batch of several messages that was refused. Returns an outcome that names its bad rows,
   /// or else the `refusal`.
   virtual Outcome sort_out(const sink::Batch&, Outcome refusal) { return refusal; }
+  virtual Outcome probe_like(const sink::Row&) { return {.proves_nothing = true}; }
   virtual Outcome examine() { return deliver({}); }
 
   std::uint64_t sent_ms() const { return sent_ms_; }

@@ -104,8 +104,9 @@ std::optional<Outcome> refusal_before_sending(const Rows& rows,
           properties.size() <=
       4096)
     return std::nullopt;
-  return Outcome{Outcome::Kind::refused,
-                 "its topic, names and properties are over 4096 bytes, too long for headers"};
+  return Outcome{.kind = Outcome::Kind::refused,
+                 .why = "its topic, names and properties are over 4096 bytes, too long for headers",
+                 .concerns_batch = true};
 }
 
 HttpRequest http_request(const Rows& rows, const config::SinkOptions& options) {
@@ -139,8 +140,10 @@ Outcome outcome_of(const HttpAnswer& answer, const Rows& rows, const config::Sin
             "the server is VictoriaMetrics, which confirms JSON messages but stores none; use "
             "type = \"influxdb\" and the path /write"};
   }
-  // InfluxDB 2 and 3 may refuse an empty body, but only after they have accepted the token.
-  if (status / 100 == 2 || (status == 400 && rows.empty() && writes_lines(options)))
+  // InfluxDB 2.0 and 3 refuse an empty body, but only after they have accepted the token and URL.
+  const bool lacks_only_lines = rows.empty() && (answer.body.contains("writing requires points") ||
+                                                 answer.body.contains("write was empty"));
+  if (status / 100 == 2 || (lacks_only_lines && writes_lines(options)))
     return {.confirms_early = answer.has_hostname_header && writes_lines(options)};
   Outcome outcome{Outcome::Kind::failed,
                   "the server answers " + std::to_string(status) + meaning_of(answer),
@@ -151,6 +154,7 @@ Outcome outcome_of(const HttpAnswer& answer, const Rows& rows, const config::Sin
   if (is_about_all(status)) return outcome;
   if (status < 500) {
     outcome.kind = Outcome::Kind::refused;
+    outcome.concerns_batch = status == 413;
     if (!writes_lines(options)) return outcome;
     for (const std::size_t i : refused_lines(answer.body, rows))
       outcome.bad_rows[i] = {outcome.why, answer.body.substr(0, kBadRowBytes)};

@@ -11,7 +11,7 @@ namespace skald::sink {
 struct Outcome {
   enum class Kind : std::uint8_t {
     taken,
-    refused,  ///< the batch has a bad message, or is too large
+    refused,  ///< the batch may have a bad message, or be too large; see batcher.h
     failed,   ///< the sink must wait and retry; the batch may still have arrived
   };
   /// Whether the content of the batch may have caused a failure.
@@ -32,11 +32,15 @@ struct Outcome {
   bool is_new_connection = false;
   /// True if the target is known to confirm a batch before it has written it.
   bool confirms_early = false;
+  /// True if the refusal itself shows that the batch is at fault, as for its size.
+  bool concerns_batch = false;
+  /// True if nothing was written or tried, so that this does not show whether the target works.
+  bool proves_nothing = false;
   struct BadRow {
     std::string why;
     std::string remote_text;
   };
-  /// After a refusal: the rows that are to blame, by their index, if the target has named them.
+  /// After a refusal: the rows that are to blame, by their index, if there is evidence for it.
   std::map<std::size_t, BadRow> bad_rows{};
 
   std::string full_text() const { return remote_text.empty() ? why : why + ": " + remote_text; }

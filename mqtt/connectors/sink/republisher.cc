@@ -152,6 +152,7 @@ void Republisher::note_refusal(ReasonCode reason, const std::string& words, bool
   if (outcome_.kind != Outcome::Kind::taken) return;
   is_final |= std::ranges::count(kOfRows, reason) > 0;
   outcome_.kind = is_final ? Outcome::Kind::refused : Outcome::Kind::failed;
+  outcome_.concerns_batch = is_final;  // the node judges each row by itself
   // An operator may skip a row that lacks room, but `max_tries` does not count for it.
   outcome_.blame =
       reason == ReasonCode::quota_exceeded ? Outcome::Blame::unclear : Outcome::Blame::none;

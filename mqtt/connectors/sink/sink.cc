@@ -172,22 +172,25 @@ void Sink::answered(const Outcome& outcome, std::uint64_t now_ms) {
   stats_.delivered += settled.taken.size();
   stats_.resent += settled.resent;
   if (!settled.taken.empty()) refused_ = 0;
-  target_fails_ = !batcher_.has_target();
-  if (target_fails_) {
+  if (settled.failure) {
+    target_fails_ = true;
     ++stats_.failures;
-    last_failure_ = outcome;
-    note_error(printable_reason(outcome.why), now_ms, printable_reason(outcome.remote_text));
-  } else if (std::exchange(has_warned_, false)) {
-    notices_.push_back({Notice::Level::info, "sink " + options_.name + ": the target is back"});
+    last_failure_ = *settled.failure;
+    note_error(printable_reason(last_failure_.why), now_ms,
+               printable_reason(last_failure_.remote_text));
+  } else if (batcher_.has_target()) {
+    target_fails_ = false;
+    if (std::exchange(has_warned_, false))
+      notices_.push_back({Notice::Level::info, "sink " + options_.name + ": the target is back"});
   }
   for (const auto& [message, refusal] : settled.sorted_out) {
     if (settled.has_others) refused_ = 0;
     refuse(*message, {.why = refusal.why, .remote_text = refusal.remote_text}, now_ms);
   }
   if (!settled.dead) return;
-  Outcome refusal = outcome;
+  Outcome refusal = settled.failure.value_or(outcome);
   if (settled.is_out_of_tries)
-    refusal.why = "after " + std::to_string(options_.max_tries) + " tries, " + outcome.why;
+    refusal.why = "after " + std::to_string(options_.max_tries) + " tries, " + refusal.why;
   refuse(*settled.dead, refusal, now_ms);
 }
 

@@ -83,6 +83,7 @@ class Sink {
   bool keeps_lines() const { return batcher_.keeps_lines(); }
   std::uint64_t due_ms() const;
   std::optional<Batch> next(std::uint64_t now_ms);
+  const Message* suspect() const { return batcher_.suspect(); }
   void answered(const Outcome& outcome, std::uint64_t now_ms);
 
   /// The message that blocks the sink, or null; and how often it has been tried alone.
