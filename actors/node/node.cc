@@ -289,7 +289,7 @@ class Node {
   /// Stops serving clients, and returns false on timeout. The order matters: stop accepting, then
   /// close the clients, then end the actors that they need.
   bool stop_clients(void (node::Lifecycle::*why)()) {
-    sinks_.stop();
+    sinks_.stop(is_stopping_);  // after the end of an epoch, their acks no longer count
     std::vector<caf::actor> all = bridges_.actors();
     if (!stop_and_wait(all) || !stop_and_wait(observers()) || !core_.end(all)) return false;
     if (!stop_and_wait({state_.acceptor})) return false;

@@ -14,6 +14,8 @@ class MqttTarget final : public Target {
 
  private:
   Outcome deliver(const sink::Rows& rows) override {
+    // A connection would take over that of a predecessor, which may have a batch under way.
+    if (rows.empty()) return {};
     if (core_.is_connected()) exchange(0);  // the node may have closed an idle connection
     if (!core_.is_connected()) {
       const int fd = connect_();

@@ -17,8 +17,6 @@ namespace skald::actors {
 namespace {
 
 constexpr std::uint64_t kSinkTickMs = 100;
-constexpr std::uint64_t kLastBatchMs = 500;
-constexpr std::uint64_t kThreadEndMs = 2000;
 
 std::string key_of_queue(const config::QueueOptions& queue) {
   return inbox::inbox_prefix({std::string(config::tenant_of(queue)),
@@ -51,13 +49,8 @@ bool SinkThread::has(const config::SinkOptions& options) const {
   return whole && with_secrets_ && *whole == *with_secrets_;
 }
 
-void SinkThread::begin_stop() { stop_ms_ = now_ms() + kLastBatchMs; }
-
 void SinkThread::finish_stop() {
-  const std::uint64_t until_ms = stop_ms_ + kThreadEndMs;
-  const std::chrono::milliseconds left(until_ms - std::min(until_ms, now_ms()));
-  ended_.get_future().wait_for(left) == std::future_status::ready ? thread_.join()
-                                                                  : thread_.detach();
+  await_end({}) ? thread_.join() : thread_.detach();
   const std::lock_guard lock(mutex_);
   host_->status->drop(options_.name);
   host_.reset();
@@ -68,7 +61,7 @@ void SinkThread::finish_stop() {
 
 void SinkThread::run() {
   pthread_setname_np(pthread_self(), "sink");
-  while (stop_ms_ == UINT64_MAX) step();
+  while (!is_stopping_) step();
   core_.close("it ends", now_ms());
   hang_up();
   target_.reset();
@@ -88,6 +81,7 @@ void SinkThread::step() {
   core_.skip(take_skip(), now_ms());
   report();
   exchange();
+  if (is_stopping_) return;
   if (const std::optional<sink::Batch> batch = core_.next(now_ms())) send(*batch);
 }
 
@@ -123,8 +117,10 @@ void SinkThread::exchange() {
 }
 
 void SinkThread::send(const sink::Batch& batch) {
+  sends_messages_ = !batch.empty();
   const auto is_wanted = [this] {
-    return now_ms() < stop_ms_ && (core_.keeps_lines() || runs_here());
+    if (sends_messages_) return !is_cancelled_;
+    return !is_stopping_ && (core_.keeps_lines() || runs_here());
   };
   if (!target_) {
     auto made =

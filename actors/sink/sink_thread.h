@@ -6,6 +6,7 @@
 #pragma once
 
 #include <atomic>
+#include <chrono>
 #include <future>
 #include <memory>
 #include <mutex>
@@ -29,11 +30,17 @@ class SinkThread : public std::enable_shared_from_this<SinkThread> {
   void start();
   /// True if the sink was started with these options, and its secret files have not changed since.
   bool has(const config::SinkOptions& options) const;
-  /// Stops sending new batches. The batch in flight gets a moment to finish, which avoids
+  /// Stops sending new batches. The batch in flight is finished and acknowledged, which avoids
   /// duplicates.
-  void begin_stop();
-  /// Waits briefly for the thread to end. A thread that is blocked in a library is detached, and
-  /// ends later. After this call the thread no longer uses its SinkHost.
+  void begin_stop() { is_stopping_ = true; }
+  /// Gives up the batch in flight, too.
+  void cancel() { is_cancelled_ = true; }
+  /// Returns false if the thread has not ended by then.
+  bool await_end(std::chrono::steady_clock::time_point until) const {
+    return end_.wait_until(until) == std::future_status::ready;
+  }
+  /// A thread that has not ended is detached, and ends later. After this call it no longer uses its
+  /// SinkHost.
   void finish_stop();
 
  private:
@@ -54,15 +61,17 @@ class SinkThread : public std::enable_shared_from_this<SinkThread> {
   const std::uint64_t boot_ms_;  // boot time, in ms since 1970
   std::mutex mutex_;
   std::optional<SinkHost> host_;  // guarded by mutex_
-  // The time by which the last batch must finish; UINT64_MAX until begin_stop() is called.
-  std::atomic<std::uint64_t> stop_ms_{UINT64_MAX};
+  std::atomic<bool> is_stopping_ = false;
+  std::atomic<bool> is_cancelled_ = false;
   std::optional<ActorStats> actor_stats_;  // exists while the sink runs
   std::uint64_t reported_drops_ = 0;
   std::promise<void> ended_;
+  const std::future<void> end_ = ended_.get_future();
   std::thread thread_;
   // Used only by the sink's thread.
   sink::Sink core_;
   std::unique_ptr<Target> target_;
+  bool sends_messages_ = false;  // the batch in flight is not empty
   std::optional<NodeSocket> socket_;
 };
 

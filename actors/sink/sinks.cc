@@ -11,6 +11,28 @@
 
 namespace skald::actors {
 
+namespace {
+
+constexpr int kThreadEndMs = 2000;
+/// With kThreadEndMs, this stays below the 10 s after which Docker kills a container.
+constexpr int kLastBatchMs = 6000;
+
+/// Removes the sinks whose threads end within this time.
+void await_ends(std::vector<std::shared_ptr<SinkThread>>& sinks, int wait_ms) {
+  const auto until = std::chrono::steady_clock::now() + std::chrono::milliseconds(wait_ms);
+  std::erase_if(sinks, [until](const auto& sink) { return sink->await_end(until); });
+}
+
+}  // namespace
+
+void Sinks::stop(bool is_patient) {
+  set({}, {});
+  if (is_patient) await_ends(finishing_, kLastBatchMs);
+  for (const auto& sink : finishing_) sink->cancel();
+  await_ends(finishing_, kThreadEndMs);
+  finishing_.clear();
+}
+
 void Sinks::set(const config::Options& options, const SinkHost& host) {
   auto ending = std::exchange(all_, {});
   for (const config::SinkOptions& wanted : options.sinks) {
@@ -18,7 +40,11 @@ void Sinks::set(const config::Options& options, const SinkHost& host) {
     if (running != ending.end() && running->second->has(wanted))
       all_.insert(ending.extract(running));
   }
-  for (const auto& [name, sink] : ending) sink->begin_stop();
+  await_ends(finishing_, 0);
+  std::vector<std::shared_ptr<SinkThread>> busy;
+  for (const auto& [name, sink] : ending) busy.emplace_back(sink)->begin_stop();
+  await_ends(busy, kThreadEndMs);
+  finishing_.append_range(busy);
   for (const auto& [name, sink] : ending) sink->finish_stop();
   for (const config::SinkOptions& wanted : options.sinks) {
     if (!all_.contains(wanted.name))

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "actors/state/shared_drops.h"
 #include "actors/state/sink_status.h"
@@ -32,15 +33,18 @@ struct SinkHost {
 
 class Sinks {
  public:
-  ~Sinks() { stop(); }
+  ~Sinks() { stop(false); }
 
-  /// Starts new sinks, ends removed ones, and restarts changed ones.
+  /// Starts new sinks, ends removed ones, and restarts changed ones. A slow batch of an ended
+  /// sink is finished in the background.
   void set(const config::Options& options, const SinkHost& host);
-  /// Stops all sinks. Afterwards no thread uses its SinkHost.
-  void stop() { set({}, {}); }
+  /// Stops all sinks. Their last batches get 2 s, or 8 s if `is_patient`. Afterwards no thread uses
+  /// its SinkHost.
+  void stop(bool is_patient);
 
  private:
   std::map<std::string, std::shared_ptr<SinkThread>> all_;
+  std::vector<std::shared_ptr<SinkThread>> finishing_;  // ended sinks whose threads still run
 };
 
 /// Tests the target of a sink, or what it makes of the command's message, and describes the result.

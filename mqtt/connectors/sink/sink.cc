@@ -27,7 +27,7 @@ std::string Sink::queue() const { return std::string(config::kSinkQueue) + optio
 void Sink::connected() {
   codec::Connect connect;
   connect.version = codec::Version::v5;
-  connect.client_id = std::string(auth::kOwnClientIds) + queue();
+  connect.client_id = std::string(auth::kOwnClientIds) + queue() + ":" + std::to_string(seed_);
   client_.connect(connect);
   is_connected_ = true;
 }

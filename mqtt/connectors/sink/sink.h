@@ -3,8 +3,8 @@
 // The sink acknowledges a message when the target has confirmed it, or at once if it has no rows
 // (shaper.h). A negative ack makes it a dead letter, with the Reason String as its reason. It
 // stores only Sparkplug births (stored_births.h): the queue redelivers unacknowledged messages to
-// its next connection. Its client id is the same on all nodes, so a node that takes over closes the
-// previous connection.
+// its next connection. Each instance has its own client id, so that it does not close its
+// predecessor. The queue serves it once that one has acknowledged its last batch and has left.
 //
 // This class does no I/O. Its owner (the shell) connects to the node when wants_node() is true,
 // passes bytes in both directions, and sends each batch to the target. Times are Unix times in
@@ -59,9 +59,9 @@ class Sink {
   static constexpr std::uint64_t kLogEveryMs = 10'000;
   static constexpr std::size_t kReasonBytes = 500;
 
-  /// `options` must outlive this object.
+  /// `options` must outlive this object. No other instance of the sink may have this `seed`.
   Sink(const config::SinkOptions& options, std::uint64_t seed)
-      : options_(options), shaper_(Shaper::make(options)), batcher_(options, seed) {}
+      : options_(options), seed_(seed), shaper_(Shaper::make(options)), batcher_(options, seed) {}
 
   // True when the shell should connect to the node.
   bool wants_node(std::uint64_t now_ms) const { return now_ms >= connect_ms_; }
@@ -111,6 +111,7 @@ class Sink {
   std::string queue() const;
 
   const config::SinkOptions& options_;
+  const std::uint64_t seed_;
   Result<Shaper> shaper_;  // with valid options, it fails only for lack of memory
   Batcher batcher_;
   Outcome last_failure_;
