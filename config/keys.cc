@@ -192,17 +192,18 @@ constexpr Key kKeys[] = {
   {"mqtt", "topic_alias_maximum_out", in<kMqtt, &M::topic_alias_maximum_out>, 0, 65535, "",
    "topic aliases that the broker uses towards a client that allows them; 0 = none", {}, kReload},
   {"mqtt", "max_queued_messages", in<kMqtt, &M::max_queued_messages>, 0, 10'000'000, "",
-   "messages that may wait for one session; further ones are dropped and counted; 0 = only "
-   "bytes are limited",
+   "messages that may wait for one session; further ones are dropped and counted; 0 = no limit",
    {}, kReload},
-  {"mqtt", "max_queued_bytes", in<kMqtt, &M::max_queued_bytes>, 1024, 64 * kGiB, "bytes",
+  {"mqtt", "max_queued_bytes", in<kMqtt, &M::max_queued_bytes>, 0, 64 * kGiB, "bytes",
    "bytes of QoS 1 and 2 that may wait for one session, and as many of QoS 0; further messages "
-   "are dropped and counted", {}, kReload},
-  {"mqtt", "max_group_bytes", in<kMqtt, &M::max_group_bytes>, 1024, 8 * kGiB, "bytes",
-   "bytes that may wait for one shared group; further messages are dropped and counted", {},
-   kReload},
-  {"mqtt", "v3_session_expiry_s", in<kMqtt, &M::v3_session_expiry_s>, 0, 4'294'967'295, "s",
-   "session expiry for MQTT 3 clients, which cannot set their own; 0 = never",
+   "are dropped and counted; 0 = 64 MiB in memory, and on disk the session's share, at which "
+   "publishes are refused", {}, kReload},
+  {"mqtt", "max_group_bytes", in<kMqtt, &M::max_group_bytes>, 0, 8 * kGiB, "bytes",
+   "bytes that may wait for one shared group; further messages are dropped and counted; 0 = the "
+   "group's share, at which publishes are refused", {}, kReload},
+  {"mqtt", "v3_session_expiry_s", in<kMqtt, &M::v3_session_expiry_s>, -1, 4'294'967'295, "s",
+   "session expiry for MQTT 3 clients, which cannot set their own; 0 = never; -1 = 60 days, but "
+   "not while messages wait for the client",
    {}, kReload},
   {"mqtt", "set_aside_after", in<kMqtt, &M::set_aside_after>, 0, 1'000'000, "",
    "drop a message of a persistent session after this many connections (at least 3) have ended "

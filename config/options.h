@@ -123,9 +123,9 @@ struct MqttOptions {
   std::uint16_t topic_alias_maximum = 10;
   std::uint16_t topic_alias_maximum_out = 10;
   std::uint32_t max_queued_messages = 0;
-  std::uint64_t max_queued_bytes = 64 << 20;
-  std::uint64_t max_group_bytes = 256 << 20;
-  std::uint32_t v3_session_expiry_s = 60 * 86'400;
+  std::uint64_t max_queued_bytes = 0;
+  std::uint64_t max_group_bytes = 0;
+  std::int64_t v3_session_expiry_s = -1;  // -1: not set
   std::uint32_t set_aside_after = 0;
   bool acknowledge_denied = false;
   std::uint32_t max_filters_per_subscribe = 10'000;
@@ -133,7 +133,7 @@ struct MqttOptions {
   std::uint64_t write_buffer_high = 1 << 20;
   std::uint64_t write_buffer_low = 256 << 10;
   std::uint64_t publisher_credit = 1 << 20;
-  std::int32_t slow_receiver_timeout_ms = -1;  // -1: not set
+  std::int64_t slow_receiver_timeout_ms = -1;  // -1: not set
   std::string response_information;
   bool retain_available = true;
   std::uint64_t max_retained_messages = 1'000'000;

@@ -29,6 +29,7 @@ enum class Feature : std::uint8_t {
   foreign_hashes,   ///< stored users with the password hashes of other programs
   journal_erasure,  ///< `erase` cleans the journal
   journal_surplus,  ///< a tenant's events beyond its allowance displace only its own
+  kept_backlogs,    ///< sessions and groups have no default cap, and refuse at their share
   late_disconnect,  ///< a second Detach decides about the will of a drained client
   resend_missed,    ///< a repeated command reaches the clients that were never sent it
   role_limits,
@@ -63,6 +64,7 @@ constexpr FeatureRule rule_of(Feature feature) {
     case Feature::until_end:
       return {4, "--until-end needs level 4; see `skald ctl level`"};
     case Feature::closes_for_loss:
+    case Feature::kept_backlogs:
       return {5};
     case Feature::file_defaults:
     case Feature::journal_erasure:

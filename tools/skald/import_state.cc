@@ -164,8 +164,8 @@ class StateMover {
       return static_cast<std::uint32_t>(std::max<std::int64_t>(session.expires_at_s - now_s_, 0));
     }
     if (session.expiry_s != mosquitto::kNeverExpires) return session.expiry_s;
-    const std::uint32_t usual = options_.mqtt.v3_session_expiry_s;  // 0 means no expiry
-    return usual == 0 ? mosquitto::kNeverExpires : usual;
+    const std::int64_t configured = options_.mqtt.v3_session_expiry_s;
+    return configured <= 0 ? mosquitto::kNeverExpires : static_cast<std::uint32_t>(configured);
   }
 
   /// Looks up a stored message by key. If it has expired, counts that and returns null.

@@ -1,4 +1,4 @@
-// Safety checks for the budgets, numbered 610 to 619 and 639 to 659. A test build can switch
+// Safety checks for the budgets, numbered 610 to 619, 639 to 659, and 668. A test build can switch
 // each one off; see config/base/guard.h.
 #pragma once
 
@@ -22,7 +22,7 @@ namespace skald::budget {
   X(641, FullestNode, "the fullest working node limits all", "P9")                        \
   X(642, DrainedLeftOut, "a drained node limits nobody", "P9")                            \
   X(643, UnderWayCounts, "publishes that are under way count against the share", "P6")    \
-  X(644, SessionShare, "a session stops at its share of its tenant's room", "P9")         \
+  X(644, FullSessionRefuses, "a session stops at its share of its tenant's room", "P9")   \
   X(645, QueueShare, "a queue stops at its share of its tenant's room", "P9")             \
   X(646, PassesThrough, "a full tenant still reaches its healthy consumers", "P9")        \
   X(647, AbsentRefuses, "a full tenant stores nothing for absent sessions", "P6")         \
@@ -37,7 +37,8 @@ namespace skald::budget {
   X(656, WritesPaced, "a tenant writes no faster than its garbage can go", "P9")          \
   X(657, WillCharged, "wills for absent sessions and groups need room", "P6")             \
   X(658, ReservePaced, "a tenant writes into the reserve only slowly", "P9")              \
-  X(659, RequestsPaced, "large wills, filters and clears keep a pace, too", "P9")
+  X(659, RequestsPaced, "large wills, filters and clears keep a pace, too", "P9")         \
+  X(668, AdmittedIsKept, "a session takes the messages that were admitted", "P1")
 
 SKALD_MAKE_GUARDS(SKALD_BUDGET_GUARDS)
 

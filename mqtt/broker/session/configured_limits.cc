@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "mqtt/state/inbox/types.h"
+
 namespace skald::session {
 
 using config::TenantKey;
@@ -44,8 +46,14 @@ Limits node_limits(const config::MqttOptions& mqtt) {
   limits.max_subscriptions = mqtt.max_subscriptions;
   limits.max_filters_per_subscribe = static_cast<std::uint16_t>(mqtt.max_filters_per_subscribe);
   if (mqtt.max_queued_messages != 0) limits.max_queued_messages = mqtt.max_queued_messages;
-  limits.max_queued_bytes = mqtt.max_queued_bytes;
-  if (mqtt.v3_session_expiry_s != 0) limits.v3_session_expiry_s = mqtt.v3_session_expiry_s;
+  limits.caps_bytes = mqtt.max_queued_bytes != 0;
+  if (limits.caps_bytes) limits.max_queued_bytes = mqtt.max_queued_bytes;
+  limits.has_v3_expiry = mqtt.v3_session_expiry_s >= 0;
+  if (mqtt.v3_session_expiry_s != 0) {
+    limits.v3_session_expiry_s = limits.has_v3_expiry
+                                     ? static_cast<std::uint32_t>(mqtt.v3_session_expiry_s)
+                                     : inbox::kUsualExpiryS;
+  }
   limits.set_aside_after = mqtt.set_aside_after;
   limits.acknowledge_denied = mqtt.acknowledge_denied;
   limits.output_high_water_bytes = mqtt.write_buffer_low;

@@ -49,6 +49,7 @@ struct Limits {
   std::uint32_t min_session_expiry_s = 0;           // a shorter expiry, except 0, is raised to this
   // Expiry of persistent 3.x sessions; a 3.x client cannot request an expiry.
   std::uint32_t v3_session_expiry_s = 0xFFFFFFFF;
+  bool has_v3_expiry = false;  // an operator has set it; see inbox::kUsualExpiryS
   // Drop a message after this many connections have ended without acknowledging it; 0: never.
   std::uint32_t set_aside_after = 0;
   // Maximum number of retained messages sent for a new subscription; 0: no limit.
@@ -63,7 +64,9 @@ struct Limits {
   // Maximum number of messages queued for the client, in memory or in its inbox. In memory, it is
   // enforced only once the client is slow.
   std::uint32_t max_queued_messages = kAnyNumber;
+  // In an inbox, publishers wait above half of this. It is a cap there only with `caps_bytes`.
   std::size_t max_queued_bytes = 64 * 1024 * 1024;
+  bool caps_bytes = false;  // an operator has set max_queued_bytes
   /// A receiver with more unsent bytes than this is behind for QoS 0.
   std::size_t output_high_water_bytes = 256 * 1024;
   /// If a receiver has more unsent bytes than this, its messages wait in its queue.

@@ -34,7 +34,8 @@ class ExpirySearch {
       if (!session.online() && session.inbox != nullptr) {
         inbox::Name name = inbox::name_of(session.key());
         const auto limit = limits->find(name.tenant);
-        if (limit != limits->end() && session.expiry_s > limit->second &&
+        if (limit != limits->end() &&
+            (session.expiry_s > limit->second || session.inbox->idle.is_overdue) &&
             !name.client_id.starts_with(inbox::kOwnClientIds)) {
           bytes += session.key().size();
           found.emplace_back(inbox::LimitExpiry{std::move(name), limit->second});

@@ -152,9 +152,13 @@ void StateMachine::take(Work& work, Session& session, const Attach& attach, bool
   session.drained = false;
   session.will = attach.will ? attach.will->publication : mqtt::PublicationRef();
   session.will_delay_s = attach.will ? attach.will->delay_s : 0;
-  if (session.inbox != nullptr) session.inbox->quota = &*quotas_.insert(attach.quota).first;
-  if (session.inbox != nullptr && session.inbox->routed_after == 0)
-    session.inbox->routed_after = session.incarnation;
+  if (Inbox* const inbox = session.inbox.get()) {
+    inbox->quota = &*quotas_.insert(attach.quota).first;
+    if (inbox->routed_after == 0) inbox->routed_after = session.incarnation;
+    inbox->idle.asks_for_expiry = attach.asks_for_expiry;
+    if (inbox->traffic().messages.empty() || inbox->idle.since_min == 0)
+      note_progress(work, *inbox);
+  }
   table_.set_owner(session, attach.owner);
   if (resumes) hide_expired(work, session);
   ++usage_of(attach.name.tenant)->online;

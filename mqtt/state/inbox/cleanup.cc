@@ -219,11 +219,15 @@ void StateMachine::erase_queued(Work& work, Session& session, const Erase::OfMes
 void StateMachine::run(Work& work, const LimitExpiry& limit) {
   Session* session = find(limit.name).session;
   if (session == nullptr || session->inbox == nullptr || session->online() ||
-      session->expiry_s <= limit.expiry_s)
+      (session->expiry_s <= limit.expiry_s && !session->inbox->idle.is_overdue))
     return;
   const std::uint64_t end_us = left_us_of(*session).value_or(work.context.stamp_us) +
                                limit.expiry_s * std::uint64_t{1'000'000};
   session->expiry_s = limit.expiry_s;
+  if (session->inbox->idle.is_overdue) {
+    session->inbox->idle.asks_for_expiry = true;
+    table_.set_deadlines(*session, session->will_due_us, 0);
+  }
   // The will is due with the end of the session, except after a drain; see detach().
   const std::uint64_t will_us =
       session->drained ? session->will_due_us : std::min(session->will_due_us, end_us);

@@ -241,8 +241,8 @@ void Client::insert(const mqtt::PublicationRef& publication, Options options,
   head.retained_feed = options.retained_feed;
   head.has_room = options.has_room;
   head.share = options.share;
+  head.cap = options.cap;
   head.shares = options.shares || publication->size_bytes() >= kSharedFromBytes;
-  std::vector<Insert::Target> without_room;
   std::size_t parts = 0;
   std::erase_if(targets, [&](Insert::Target& target) {
     const InsertThrottle::Key throttle_key = InsertThrottle::key_of(target.name);
@@ -251,18 +251,11 @@ void Client::insert(const mqtt::PublicationRef& publication, Options options,
     if (throttle_.enter(throttle_key, options.queue, publication->size_bytes())) return false;
     InsertThrottle::Item item{publication, head, token};
     item.insert.targets.push_back(target);
-    if (throttle_.keep(throttle_key, std::move(item))) {
-      ++parts;
-    } else {
-      without_room.push_back(std::move(target));
-    }
+    if (!throttle_.keep(throttle_key, std::move(item))) send_held();
+    ++parts;
     return true;
   });
   if (!targets.empty()) parts += route(publication, head, targets, token);
-  // The throttle has no room to buffer the message for these targets. Send it with has_room =
-  // false, which makes their inboxes count it and report it as dropped.
-  head.has_room = false;
-  if (!without_room.empty()) parts += route(publication, head, without_room, token);
   if (token == 0 || parts == 0 || (parts == 1 && options.owns_token)) return;
   const auto [spread, is_new] = spread_.try_emplace(token, Spread{parts, {}});
   if (!is_new) spread->second.parts += parts;

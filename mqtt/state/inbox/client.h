@@ -81,6 +81,7 @@ class Client {
     bool retained_feed = false;
     bool has_room = true;
     queue::Share share{};
+    queue::Share cap{};
     InsertThrottle::Quota queue{};  // the limits of a target's queue
     bool shares = false;            // store the payload in a shared record even if it is small
     bool owns_token = false;        // no other insert has its token

@@ -71,7 +71,7 @@ std::size_t StateMachine::settle(Work& work, Session& session) {
   }
   if (session.inbox != nullptr) {
     const std::uint64_t end_us = session.inbox->end_due_us;
-    if (end_us != 0 && end_us <= now_us) {
+    if (end_us != 0 && end_us <= now_us && !spare(work, session)) {
       if (session.expiry_s > 0) {
         ++session.inbox->usage->expired;
         if (lost_.size() < kToldLost) {

@@ -109,7 +109,7 @@ ReceiptAnswer::Result StateMachine::send_direct(Work& work, const Found& found,
     if (match.qos == codec::QoS::at_most_once) return no_subscription;
     const Traffic& traffic = session->inbox->traffic();
     if (!send.share.exceeds(traffic.counted_bytes, traffic.counted_messages) ||
-        !make_room(work, *session, message_bytes(message)))
+        !make_room(work, *session, send.cap, message_bytes(message)))
       return full;
     const Insert::Target target{{}, 0, match.qos, false, std::move(match.subscription_ids), {}, {}};
     Content content{message};

@@ -37,10 +37,7 @@ bool InsertThrottle::keep(Key key, Item item) {
   tenant::Pool::Holder& memory = memory_.of(item.publication->tenant());
   // If another inbox's insert has brought the payload here, its size must not keep this one out.
   const std::size_t bytes = payloads_.add(*item.publication) + kItemBytes;
-  if (bytes > kItemBytes && memory.room() == 0) {
-    payloads_.remove(*item.publication);
-    return false;
-  }
+  const bool has_room = bytes == kItemBytes || memory.room() > 0;
   memory.add(bytes);
   bytes_ += bytes;
   ++waiting_;
@@ -48,7 +45,8 @@ bool InsertThrottle::keep(Key key, Item item) {
   Inbox& inbox = inboxes_[key];
   inbox.queue.push_back({kNow, std::move(item)});
   watch(key, inbox);
-  return true;
+  while (!has_room && !inbox.queue.empty()) let_through(key, inbox);
+  return has_room;
 }
 
 void InsertThrottle::answered(Key key, Answer answer, std::size_t bytes) {

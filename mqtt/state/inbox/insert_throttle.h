@@ -7,7 +7,7 @@
 //   asks it at growing intervals.
 // * The inserts in flight to an inbox, from all loops of all nodes, fit into the other half of its
 //   queue, in messages and in bytes.
-// * A message waits at most `wait_us`. Then it is sent, and the inbox takes it or counts a drop.
+// * A message waits at most `wait_us`, and only while its tenant has memory. Then it is sent.
 // * A session that stays pressed for that long is slow: nothing waits for it until it has caught
 //   up.
 //
@@ -65,8 +65,8 @@ class InsertThrottle {
   /// Returns true if a message of `bytes` may be sent to this inbox now. The message then counts as
   /// in flight until answered().
   bool enter(Key inbox, const Quota& quota, std::size_t bytes);
-  /// Holds back an insert that enter() has refused. Returns false, without keeping it, if its
-  /// tenant has no room.
+  /// Holds back an insert that enter() has refused. Returns false if its tenant has no room. It is
+  /// then ready at once, behind all that waited for this inbox.
   bool keep(Key inbox, Item item);
   enum class Answer : std::uint8_t { room, pressed };
   /// Takes the inbox's answer to an in-flight message of `bytes`.

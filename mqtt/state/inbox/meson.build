@@ -1,4 +1,5 @@
-inbox_sources = files('arrival.cc', 'attach.cc', 'client.cc', 'codec.cc', 'deadlines.cc',
+inbox_sources = files('arrival.cc', 'attach.cc', 'backlogs.cc',
+  'client.cc', 'codec.cc', 'deadlines.cc',
   'detach_sequencer.cc', 'insert_throttle.cc', 'keys.cc', 'machine.cc', 'outbox.cc',
   'peer_messages.cc', 'qos_order.cc', 'session_queue.cc', 'queue_calls.cc',
   'rebuild.cc', 'record.cc', 'session_table.cc', 'state_machine.cc', 'subscriptions.cc',

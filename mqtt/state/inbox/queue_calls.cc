@@ -30,6 +30,9 @@ void StateMachine::run(Work& work, const QueueCall& call) {
                                      ? streams_.append(step, address, *append)
                                      : queues_.apply(step, address, call.operation);
     if (answer.result == queue::Answer::Result::invalid) ++invalid_;
+    if (answer.fill && !answer.refuses &&
+        queue::is_large(answer.fill->bytes, answer.fill->messages))
+      note_large(found.key);
     // Other answers are mostly short enough to need no allocation.
     const std::uint32_t level = work.context.level;
     work.list(Result::done).answer =

@@ -42,6 +42,7 @@ void StateMachine::rebuild_finish() {
   rebuilding_ = false;
   queues_.loaded();
   streams_.loaded();
+  find_large();
 }
 
 Status StateMachine::rebuild_record(const range::Record& record) {
@@ -115,6 +116,7 @@ bool StateMachine::rebuild_session(const ParsedKey& key, std::string_view value)
     session.inbox->quota = &*quotas_.insert(*record->quota).first;
     session.inbox->routed_after = record->routed_after;
     session.inbox->mount = record->mount;
+    session.inbox->idle = record->idle;
     rebuilt_ = &session;
     ++usage->persistent;
   }

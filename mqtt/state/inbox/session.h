@@ -127,6 +127,18 @@ struct Traffic {
   std::unique_ptr<absl::btree_map<Seq, std::uint64_t>> id_bytes;
 };
 
+/// What tells a forgotten session from a busy one; see backlogs.cc.
+struct Idleness {
+  /// The minute since which messages have waited without an ack, or that of the cut-off. 0: not
+  /// known.
+  std::uint32_t since_min = 0;
+  bool is_cut_off = false;
+  bool asks_for_expiry = false;  ///< see Attach
+  bool is_overdue = false;       ///< it has been offline for kUsualExpiryS, and was spared
+
+  void fields(auto& f) { f(since_min, is_cut_off, asks_for_expiry, is_overdue); }
+};
+
 /// The part of a session that outlives its connection. Most sessions are offline and have no
 /// messages, so Traffic is allocated on first use.
 class Inbox {
@@ -148,6 +160,7 @@ class Inbox {
   std::uint64_t end_due_us = 0;  // expiry time of an offline session; 0: never
   Incarnation routed_after = 0;  // see SessionState
   std::uint64_t mount = 0;       // the Attach::mount with which it began
+  Idleness idle;
 
  private:
   static const Traffic kNoTraffic;
@@ -197,6 +210,7 @@ struct SessionRecord : SessionBase {
   std::optional<std::string_view> origin{};
   Incarnation routed_after = 0;
   std::uint64_t mount = 0;
+  Idleness idle{};
 
   void fields(auto& f) {
     bool has_will = static_cast<bool>(will), has_reason = reason != EndReason::unknown;
@@ -216,6 +230,7 @@ struct SessionRecord : SessionBase {
     if (f.reads()) has_fenced = fenced_bit;
     if (quota && f.since(3)) f(routed_after);
     if (quota && f.since(4)) f(mount);
+    if (quota && f.since(5)) f(idle);
   }
 };
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "config/base/assert.h"
+#include "config/base/release.h"
 #include "mqtt/access/tenant/budget_guards.h"
 #include "mqtt/access/tenant/cost.h"
 #include "mqtt/protocol/topic/topic.h"
@@ -37,8 +38,7 @@ bool passes_through(const Session& session) {
 /// True if the session holds less than one `part` of its share.
 bool is_within(const queue::Share& share, const Inbox& inbox, std::uint64_t part = 1) {
   return share.exceeds(part * inbox.traffic().counted_bytes,
-                       part * inbox.traffic().counted_messages) ||
-         !SKALD_GUARD(budget::Guard::kSessionShare);
+                       part * inbox.traffic().counted_messages);
 }
 
 bool is_half_full(const Inbox& inbox) {
@@ -99,9 +99,13 @@ Result StateMachine::insert_one(Work& work, const Insert& insert, const Insert::
   }
   const std::uint32_t bytes = message_bytes(publication);
   const bool counts = !insert.retained_feed;
-  const bool kept_out =
-      !insert.has_room || (!is_within(insert.share, inbox) && !passes_through(session));
-  if (counts && (kept_out || !make_room(work, session, bytes))) {
+  // Admission has judged the share, and other receivers may have the message by now.
+  const bool is_admitted = insert.share != queue::kNoShare &&
+                           allows(work.context.level, Feature::kept_backlogs) &&
+                           SKALD_GUARD(budget::Guard::kAdmittedIsKept);
+  const bool kept_out = !insert.has_room ||
+                        !(is_admitted || is_within(insert.share, inbox) || passes_through(session));
+  if (counts && (kept_out || !make_room(work, session, insert.cap, bytes))) {
     ++inbox.usage->dropped_full;
     return Result::full;
   }
@@ -243,12 +247,14 @@ Seq StateMachine::enqueue(Work& work, Session& session, const Insert::Target& ta
   const std::uint32_t bytes = message_bytes(content.publication);
   const Queued queued{content.publication.info().expiry_ms, bytes & INT32_MAX, counts,
                       content.shares ? share_payload(work, hash_byte(session.hash), content) : 0};
+  if (traffic.messages.empty() && note_progress(work, inbox)) put_session(work, session);
   const Seq seq = ++inbox.last;
   traffic.messages.emplace_hint(traffic.messages.end(), seq, queued);
   if (queued.expiry_ms != 0) index_expiry(session, seq, queued.expiry_ms);
   if (counts) {
     ++traffic.counted_messages;
     traffic.counted_bytes += bytes;
+    if (queue::is_large(traffic.counted_bytes, traffic.counted_messages)) note_large(session.key());
   }
   ++inbox.usage->inserted;
   count_message(session, seq, queued, target.subscription_ids.size());
@@ -284,15 +290,16 @@ Result StateMachine::deliver(Work& work, const Session& session, Seq seq,
 
 /// True if a message of `bytes` fits into the queue. First drops expired unsent messages to make
 /// room [MQTT-3.3.2-5].
-bool StateMachine::make_room(Work& work, Session& session, std::uint32_t bytes) {
+bool StateMachine::make_room(Work& work, Session& session, queue::Share cap, std::uint32_t bytes) {
   Inbox& inbox = *session.inbox;
-  const Quota& quota = *inbox.quota;
-  const auto has_room = [&inbox, &quota, bytes] {
-    return inbox.traffic().counted_messages < quota.max_messages &&
-           inbox.traffic().counted_bytes + bytes <= quota.max_bytes;
+  if (!allows(work.context.level, Feature::kept_backlogs))
+    cap = {inbox.quota->max_bytes, inbox.quota->max_messages};
+  const auto has_room = [&inbox, &cap, bytes] {
+    return inbox.traffic().counted_messages < cap.messages &&
+           inbox.traffic().counted_bytes + bytes <= cap.bytes;
   };
   if (has_room()) return true;
-  if (bytes > quota.max_bytes || quota.max_messages == 0) return false;
+  if (bytes > cap.bytes || cap.messages == 0) return false;
   if (SKALD_GUARD(Guard::kExpiredMakesRoom)) sweep_session(work, session, has_room);
   return has_room();
 }
@@ -376,6 +383,8 @@ void StateMachine::run(Work& work, const Finish& finish) {
       work.erase(received_key(found.key, seq));
     }
   }
+  if (!finish.seqs.empty() && !inbox.traffic().messages.empty() && note_progress(work, inbox))
+    put_session(work, *found.session);
 }
 
 void StateMachine::run(Work& work, const Received& received) {

@@ -52,6 +52,7 @@ void SessionTable::remove(Session& session) {
 void SessionTable::clear() {
   deadlines_.clear();
   sweeps_.clear();
+  overdue_.clear();
   epochs_.clear();
   for (const SessionEntry& entry : sessions_) destroy(entry.session);
   sessions_.clear();
@@ -66,6 +67,7 @@ void SessionTable::set_aside(absl::FunctionRef<bool(std::uint64_t)> leaves) {
   absl::erase_if(sessions_, is_leaving);
   absl::erase_if(deadlines_, [&](const Deadline& one) { return is_leaving(one.entry); });
   absl::erase_if(sweeps_, [&](const Deadline& one) { return is_leaving(one.entry); });
+  absl::erase_if(overdue_, [&](const Deadline& one) { return is_leaving(one.entry); });
   for (auto& [epoch, online] : epochs_) absl::erase_if(online.sessions, is_leaving);
   std::erase_if(epochs_, [](const auto& one) { return one.second.sessions.empty(); });
 }
@@ -111,6 +113,11 @@ void SessionTable::set_deadlines(Session& session, std::uint64_t will_due_us,
   const std::uint64_t before = due_us(session);
   session.will_due_us = will_due_us;
   if (session.inbox != nullptr) session.inbox->end_due_us = end_due_us;
+  if (session.inbox != nullptr && session.inbox->idle.is_overdue) {
+    session.inbox->idle.is_overdue = end_due_us != 0;
+    const Deadline left{session.left_ms, entry};
+    end_due_us != 0 ? void(overdue_.insert(left)) : void(overdue_.erase(left));
+  }
   const std::uint64_t after = due_us(session);
   if (before == after) return;
   if (before != 0) deadlines_.erase(Deadline{before, entry});

@@ -13,6 +13,7 @@
 #include <map>
 #include <optional>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "mqtt/state/inbox/session.h"
@@ -67,7 +68,8 @@ class SessionTable {
   void set_owner(Session& session, const std::optional<Owner>& owner);
   std::optional<Owner> owner_of(const Session& session) const;
 
-  /// Sets Session::will_due_us and Inbox::end_due_us; 0: none.
+  /// Sets Session::will_due_us and Inbox::end_due_us; 0: none. A session without an end ceases to
+  /// be overdue (Idleness).
   void set_deadlines(Session& session, std::uint64_t will_due_us, std::uint64_t end_due_us);
   /// True if the session's will or expiry is due by `now_us`.
   static bool is_due(const Session& session, std::uint64_t now_us) {
@@ -84,6 +86,12 @@ class SessionTable {
   // Like next_due_us() and first_due(), for these plans.
   std::optional<std::uint64_t> next_sweep_us() const;
   Session* first_to_sweep(std::uint64_t now_us) const;
+
+  /// Calls visit(const Session&) for each overdue session, the longest absent first.
+  void visit_overdue(auto visit) const {
+    for (const Deadline& one : overdue_) visit(std::as_const(*one.entry.session));
+  }
+  bool has_overdue() const { return !overdue_.empty(); }
 
   const SessionSet& sessions() const { return sessions_; }
   /// Epochs that have sessions online.
@@ -108,6 +116,7 @@ class SessionTable {
   std::map<LivenessEpoch, EpochSessions> epochs_;  // sessions point into it
   absl::btree_set<Deadline, DeadlineOrder> deadlines_;
   absl::btree_set<Deadline, DeadlineOrder> sweeps_;
+  absl::btree_set<Deadline, DeadlineOrder> overdue_;  // by Session::left_ms
   std::vector<Session*> aside_;
 };
 

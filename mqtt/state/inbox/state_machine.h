@@ -6,6 +6,7 @@
 // * attach.cc: which connection has a session, and when the others are fenced
 // * subscriptions.cc, queue.cc: the contents of a persistent session
 // * deadlines.cc: when wills are published and sessions end
+// * backlogs.cc: when a session counts as forgotten, and what then becomes of it
 // * message_expiry.cc: when expired messages leave a session
 // * cleanup.cc: bulk deletion
 // * outbox.cc: work to be carried out in other ranges
@@ -43,6 +44,7 @@
 #include <vector>
 
 #include "kv/range/state_machine.h"
+#include "mqtt/access/tenant/cost.h"
 #include "mqtt/state/drops.h"
 #include "mqtt/state/inbox/keys.h"
 #include "mqtt/state/inbox/receipt_table.h"
@@ -135,6 +137,27 @@ class StateMachine {
   const stream::Machine& streams() const { return streams_; }
   /// See stream::Machine::take_grown().
   std::set<std::string> take_grown() { return streams_.take_grown(); }
+
+  /// The messages that wait for one persistent session or shared group.
+  struct Backlog {
+    enum class State : std::uint8_t {
+      wanted,
+      forgotten,  ///< see queue::kForgottenMs
+      cut_off,
+      drained,  ///< a session that is cut off, and has nothing left
+    };
+    std::uint64_t messages = 0;
+    std::uint64_t bytes = 0;
+    tenant::Amount cost{};
+    State state = State::wanted;
+    mqtt::TimeMs cut_off_ms = 0;
+  };
+  /// Empty unless the session or group with this inbox_prefix() is large, or cut off.
+  std::optional<Backlog> backlog(std::string_view prefix, mqtt::TimeMs now_ms) const;
+  /// The prefixes of the large backlogs (queue::is_large()) that have grown since the last call.
+  /// After a rebuild it has all of them, and those that are cut off.
+  std::set<std::string, std::less<>> take_large() { return std::exchange(large_, {}); }
+  const SessionTable& table() const { return table_; }
 
   /// Returns the usage of each tenant, keyed by tenant name. Entries are never removed.
   const auto& usages() const { return usages_.all(); }
@@ -264,6 +287,8 @@ class StateMachine {
   void run(Work& work, const AskReceipt& ask);
   void run(Work& work, const ReportDirect& report);
   void run(Work& work, const Erase& erase);
+  void run(Work& work, const CutOff& cut_off);
+  void run(Work& work, const EndIdle& end);
 
   // state_machine.cc
   static bool has_numbers(const Work& work);
@@ -317,6 +342,16 @@ class StateMachine {
   void catch_up(Work& work, Found& found);
   std::size_t sweep_ended_epochs(Work& work, std::size_t limit);
 
+  // subscriptions.cc
+  static void erase_subscription(Work& work, Session& session, const std::string& filter);
+
+  // backlogs.cc
+  void note_large(std::string_view prefix);
+  void find_large();
+  /// Restarts the day after which a session counts as forgotten. True if its record has changed.
+  static bool note_progress(const Work& work, Inbox& inbox);
+  bool spare(const Work& work, Session& session);
+
   // message_expiry.cc
   static bool is_hidden(const Session& session, Seq seq, mqtt::TimeMs expiry_ms);
   void index_expiry(Session& session, Seq seq, mqtt::TimeMs expiry_ms);
@@ -369,7 +404,7 @@ class StateMachine {
                  const mqtt::PublicationRef& publication, const Insert::Target& target,
                  bool is_fed) const;
   bool is_online(const Name& name);
-  bool make_room(Work& work, Session& session, std::uint32_t bytes);
+  bool make_room(Work& work, Session& session, queue::Share cap, std::uint32_t bytes);
   void drop_message(Work& work, Session& session, Seq seq, Receipt::Outcome outcome);
   static bool was_seen(const Inbox& inbox, const mqtt::Publisher& publisher,
                        std::uint64_t sequence);
@@ -415,7 +450,8 @@ class StateMachine {
   mqtt::DropsByTenant drops_;
   std::vector<LostSession> lost_;  // see take_lost
   Swept swept_;
-  std::vector<std::string> forgotten_;  // see take_forgotten
+  std::set<std::string, std::less<>> large_;  // see take_large
+  std::vector<std::string> forgotten_;        // see take_forgotten
   // Ended liveness epochs whose sessions must still be detached. The key is the epoch and the hash
   // byte of the sessions. The value is the time (stamp_us) at which the epoch ended.
   std::map<std::pair<LivenessEpoch, std::uint8_t>, std::uint64_t> ended_;

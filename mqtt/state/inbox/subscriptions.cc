@@ -44,6 +44,11 @@ void StateMachine::run(Work& work, const Subscribe& subscribe) {
   work.put(subscription_key(found.key, subscribe.filter),
            subscription_value(subscription, work.context.level));
   inbox.subscriptions.put(subscribe.filter, subscription);
+  if (inbox.idle.is_cut_off) {
+    inbox.idle.is_cut_off = false;
+    note_progress(work, inbox);
+    put_session(work, *found.session);
+  }
   // No Detach follows an operator's change of an offline session.
   if (!found.session->online() && std::exchange(inbox.routed_after, 0) != 0)
     put_session(work, *found.session);
@@ -74,13 +79,18 @@ void StateMachine::run(Work& work, const Unsubscribe& unsubscribe) {
                RemoveRoutes{id, unsubscribe.name, {{unsubscribe.filter, incarnation}}});
     work.list(Result::done).incarnation = incarnation;
   }
-  inbox.subscriptions.erase(unsubscribe.filter);
-  has_position(inbox, unsubscribe.filter) ? ++inbox.traffic().positions->unsubscribed
-                                          : --inbox.usage->subscriptions;
-  inbox.usage->record_bytes -= unsubscribe.filter.size();
-  inbox.usage->key_bytes -= tenant::key_bytes(found.key);
-  if (topic::is_shared(unsubscribe.filter)) --inbox.usage->shared;
-  work.erase(subscription_key(found.key, unsubscribe.filter));
+  erase_subscription(work, *found.session, unsubscribe.filter);
+}
+
+void StateMachine::erase_subscription(Work& work, Session& session, const std::string& filter) {
+  Inbox& inbox = *session.inbox;
+  inbox.subscriptions.erase(filter);
+  has_position(inbox, filter) ? ++inbox.traffic().positions->unsubscribed
+                              : --inbox.usage->subscriptions;
+  inbox.usage->record_bytes -= filter.size();
+  inbox.usage->key_bytes -= tenant::key_bytes(session.key());
+  if (topic::is_shared(filter)) --inbox.usage->shared;
+  work.erase(subscription_key(session.key(), filter));
 }
 
 void StateMachine::run(Work& work, const Fed& fed) {

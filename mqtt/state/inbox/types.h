@@ -90,6 +90,9 @@ struct Presence {
 // -- operations -----------------------------------------------------------------------------------
 
 inline constexpr std::uint32_t kNeverExpires = 0xFFFFFFFF;  // [MQTT-3.1.2.11.2]
+/// The expiry of an MQTT 3 session, unless an operator has set one. Nobody has asked for it, so it
+/// spares a session that has messages (backlogs.cc).
+inline constexpr std::uint32_t kUsualExpiryS = 60 * 86'400;
 
 /// Gives the session to a connection. On success, any previous connection is fenced and told to
 /// close. The session is persistent if it is resumed or `expiry_s` is not 0. A session resumed with
@@ -121,11 +124,13 @@ struct Attach {
   /// A digest of the client's mount point; 0 if it has none. A session that began with one resumes
   /// only with the same. Otherwise it counts as another user's, except for a clean start.
   std::uint64_t mount = 0;
+  bool asks_for_expiry = false;  ///< the client or an operator has chosen `expiry_s`
 
   void fields(auto& f) {
     f(name, owner, user, take_from_others, clean_start, expiry_s, will, quota, may_begin, take_from,
       may_connect, yields, not_after, presence);
     if (f.since(4)) f(mount);
+    if (f.since(5)) f(asks_for_expiry);
   }
 };
 
@@ -248,10 +253,14 @@ struct Insert {
   std::uint64_t done_below = 0;
   // A retained message sent for a new subscription. It does not count against the quota.
   bool retained_feed = false;
-  // False: drop the message, because the tenant's queues or the InsertThrottle are full.
+  // False: drop the message, because it exceeds a limit of the tenant.
   bool has_room = true;
-  /// A session that holds more takes the message only if it passes through (queue::kPassingBytes).
+  /// A session that holds half of this is Result::pressed. With queue::kNoShare, it takes the
+  /// message only if that passes through (queue::kPassingBytes). Below level 5, so does one that
+  /// holds more than this.
   queue::Share share{};
+  /// The limit that an operator has set for the queue. From level 5 on, it replaces the Quota's.
+  queue::Share cap{};
   absl::InlinedVector<Target, 1> targets;  // one fits into an Operation at no cost
   /// Store the publication once per hash bucket of sessions (keys.h) instead of once per queue. The
   /// queues refer to that copy.
@@ -266,6 +275,7 @@ struct Insert {
     if (room == 3) f(share);
     if (f.reads()) has_room = room != 0;
     if (f.reads() && room == 2) share = queue::kNoShare;
+    if (f.since(5)) cap.fields_if_any(f);
   }
 };
 
@@ -448,10 +458,12 @@ struct SendDirect {
   std::optional<Owner> unrecorded{};  // the connection, if its session is in InMemorySessions
   bool is_for_many = false;           // a refusal leaves a receipt, too, so that the sum has it
   std::string response_topic{};
+  queue::Share cap{};  // see Insert
 
   void fields(auto& f) {
     f(name, id, awaits_answer, has_room, share, unrecorded, message);
     if (f.since(3)) f(is_for_many, response_topic);
+    if (f.since(5)) cap.fields_if_any(f);
   }
 };
 
@@ -473,11 +485,28 @@ struct ReportDirect {
   void fields(auto& f) { f(name, number, outcome, answer); }
 };
 
+// The range's leader proposes the next two (stores::BacklogReview). Each changes nothing if its
+// client has come back meanwhile.
+
+/// Takes the subscriptions from a forgotten session that has reached its share.
+struct CutOff {
+  Name name;
+
+  void fields(auto& f) { f(name); }
+};
+
+/// Ends a session that is cut off and drained, or overdue (Idleness).
+struct EndIdle {
+  Name name;
+
+  void fields(auto& f) { f(name); }
+};
+
 /// The variant index is stored in the log, so add new operations only at the end.
 using Operation = std::variant<Attach, Detach, Subscribe, Unsubscribe, Accept, HandedOut, Release,
                                Insert, Finish, Received, Tick, EndEpoch, OutboxDone, Fed, QueueCall,
                                HandOver, SetQuota, Clean, LimitExpiry, Probe, StreamCall, Advance,
-                               SendDirect, AskReceipt, ReportDirect, Erase>;
+                               SendDirect, AskReceipt, ReportDirect, Erase, CutOff, EndIdle>;
 
 /// A batch of operations, applied in order and independently: a refusal does not stop the others.
 struct Command {

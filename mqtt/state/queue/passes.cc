@@ -47,7 +47,7 @@ std::vector<const Passed*> Passes::of_each_member() const {
     by_each.push_back(&consumer.passed);
     connected.emplace(rest_of(consumer.member), consumer.member.incarnation);
   }
-  const bool needs_room = backlog_.segments().bytes() > header_.settings.max_bytes / 2;
+  const bool needs_room = backlog_.segments().bytes() > paced_bytes(header_.settings.max_bytes) / 2;
   for (const auto& [rest, membership] : members_) {
     if ((membership.is_barred && needs_room) ||
         connected.contains({rest, membership.incarnation}) || !SKALD_GUARD(Guard::kAbsentCounts))

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "config/base/release.h"
 #include "mqtt/access/tenant/budget_guards.h"
 #include "mqtt/state/queue/codec.h"
 #include "mqtt/state/queue/guards.h"
@@ -62,7 +63,7 @@ Answer Queue::run(Step& step, const Append& append) {
   if (!is_valid(append)) return {.result = Answer::Result::invalid};
   Settings& settings = header_.settings;
   if (!header_.route.declared) settings.max_bytes = append.group_bytes;
-  if (backlog_.segments().bytes() <= settings.max_bytes / 2) {
+  if (backlog_.segments().bytes() <= paced_bytes(settings.max_bytes) / 2) {
     header_.admission.progress_ms = step.now_ms;
   }
   Answer answer{.refuses = settings.when_full == WhenFull::refuse};
@@ -81,7 +82,8 @@ Answer Queue::run(Step& step, const Append& append) {
   }
   answer.amount = admit(step, append.timeout_ms);
   const Segments& segments = backlog_.segments();
-  answer.fill = {segments.bytes(), segments.present(), settings.max_bytes, has_active()};
+  answer.fill = {segments.bytes(), segments.present(), settings.max_bytes, has_active(),
+                 is_forgotten(step.now_ms)};
   header_.counters.refused += append.refused;
   return answer;
 }
@@ -128,15 +130,17 @@ void Queue::store(Step& step, const std::vector<Append::Head>& heads, std::strin
 /// Messages that wait for an absent member do not drain, so only the remaining room is halved.
 std::uint64_t Queue::admit(const Step& step, std::uint32_t timeout_ms) {
   if (header_.route.declared || !SKALD_GUARD(Guard::kAdmitted)) return kAll;
-  const std::uint64_t limit = header_.settings.max_bytes;
+  const std::uint64_t cap = header_.settings.max_bytes;
+  const std::uint64_t limit = paced_bytes(cap);
   const std::uint64_t bytes = backlog_.segments().bytes();
   Admission& admission = header_.admission;
   if (!has_active() || step.now_ms >= admission.progress_ms + timeout_ms) {
     admission.mark = bytes;
     return limit / 2;
   }
-  const std::uint64_t half = (limit + std::min(limit, passes_.bytes_for_absent())) / 2;
-  admission.mark = std::max(half, std::min({admission.mark, limit, bytes + limit / 16}));
+  const std::uint64_t for_absent = std::min(cap, passes_.bytes_for_absent());
+  const std::uint64_t half = for_absent + std::min(limit, cap - for_absent) / 2;
+  admission.mark = std::max(half, std::min({admission.mark, cap, bytes + limit / 16}));
   return above(admission.mark, bytes);
 }
 
@@ -174,6 +178,7 @@ Answer Queue::run(Step& step, const Join& join) {
     if (!is_alive()) return {.result = Answer::Result::invalid};
     header_.settings = group_settings();
   }
+  if (header_.is_cut_off) note_wanted(step);
   if (member.is_persistent()) enrol(step, join);
   if (consumes) {
     if (!has_active()) header_.admission.progress_ms = step.now_ms;
@@ -301,6 +306,7 @@ Answer Queue::run(Step& step, const Settle& settle) {
   const std::uint64_t freed = above(bytes_before, backlog_.segments().bytes());
   Admission& admission = header_.admission;
   if (freed > 0) admission.progress_ms = step.now_ms;
+  if (!settle.runs.empty() && consumer.stage < Stage::lost) note_wanted(step);
   // A nearly full queue needs to regain room for messages already in flight. So lower the
   // back-pressure threshold (`mark`), which lets publishers refill only half of the freed bytes.
   if (admission.mark > header_.settings.max_bytes / 4 * 3)
@@ -358,6 +364,26 @@ Answer Queue::run(Step&, const Wake& wake) {
   return {.amount = next == aside.end() ? 0 : *next};
 }
 
+// -- forgotten groups
+
+bool Queue::is_forgotten(std::uint64_t now_ms) const {
+  return !header_.route.declared && header_.wanted_ms + kForgottenMs <= now_ms &&
+         oldest_age_ms(now_ms) >= kForgottenMs;
+}
+
+void Queue::note_wanted(Step& step) {
+  if (!allows(step.level, Feature::kept_backlogs)) return;
+  header_.wanted_ms = step.now_ms;
+  if (header_.is_cut_off) reroute(step, Reroute::Change::undeclared);
+}
+
+Answer Queue::run(Step& step, const CutOff&) {
+  if (!is_forgotten(step.now_ms) || !reroute(step, Reroute::Change::ended)) return {};
+  header_.is_cut_off = true;
+  header_.wanted_ms = step.now_ms;
+  return {};
+}
+
 // -- the state of a sink
 
 Answer Queue::run(Step& step, const PutState& entry) {
@@ -397,6 +423,7 @@ bool Queue::reroute(Step& step, Reroute::Change change, std::string dead_letters
   Reroute intent{incarnation,        prefix_, change, std::move(dead_letters), std::move(filter),
                  std::move(previous)};
   header_.route = intent.route();
+  header_.is_cut_off = false;
   if (!delays()) step.reroutes.push_back(std::move(intent));
   return true;
 }

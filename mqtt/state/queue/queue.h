@@ -63,6 +63,8 @@ class Queue {
 
   /// The age of its oldest message, waiting or claimed; 0 if it has none.
   std::uint64_t oldest_age_ms(std::uint64_t now_ms) const;
+  /// See kForgottenMs. Only a group that is not declared can be.
+  bool is_forgotten(std::uint64_t now_ms) const;
   bool is_alive() const { return header_.birth != 0; }
   /// True if the queue has ended and none of its records is left.
   bool is_erased() const { return !is_alive() && backlog_.segments().empty() && state_.empty(); }
@@ -96,9 +98,11 @@ class Queue {
   Answer run(Step& step, const PutState& entry);
   Answer run(Step& step, const ReadState& read);
   Answer run(Step& step, const Wake& wake);
+  Answer run(Step& step, const CutOff&);
 
   Settings group_settings() const;
   bool has_active() const;
+  void note_wanted(Step& step);
   bool is_wanted() const { return header_.route.declared || !members_.empty() || has_active(); }
   std::size_t count_members() const;
   std::string tombstone_of(const Member& member) const;

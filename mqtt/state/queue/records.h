@@ -96,11 +96,15 @@ struct Header {
   Counters counters;
   Offset swept = 0;          ///< the end of the furthest drop of parked messages; see segments.cc
   std::uint64_t blanks = 0;  ///< the number of applied Blanks
+  /// When a group has last got an ack, or was cut off or taken up again.
+  std::uint64_t wanted_ms = 0;
+  bool is_cut_off = false;  ///< see CutOff
 
   void fields(auto& f) {
     f(birth, route, settings, head, next, turns, admission, counters);
     if (f.since(2)) f(swept);
     if (f.since(3)) f(blanks);
+    if (f.since(5)) f(wanted_ms, is_cut_off);
   }
 };
 

@@ -42,6 +42,21 @@ inline constexpr std::size_t kMaxReturned = 4096;
 inline constexpr std::uint64_t kPassingBytes = 1 << 20;
 /// A session must also hold fewer messages than this.
 inline constexpr std::uint64_t kPassingMessages = 1000;
+/// A smaller backlog never counts as having reached its share.
+constexpr bool is_large(std::uint64_t bytes, std::uint64_t messages) {
+  return bytes >= kPassingBytes || messages >= kPassingMessages;
+}
+/// A session or group is *forgotten* once it has acknowledged nothing for this long while messages
+/// waited. At its share, it is then cut off instead of refusing publishes.
+inline constexpr std::uint64_t kForgottenMs = 86'400'000;
+
+/// The `max_bytes` of a group that only its share limits.
+inline constexpr std::uint64_t kNoCap = std::uint64_t{1} << 56;
+/// Such a group slows its publishers down as if this were its limit. Below level 5, it is.
+inline constexpr std::uint64_t kUsualGroupBytes = 256 << 20;
+constexpr std::uint64_t paced_bytes(std::uint64_t max_bytes) {
+  return max_bytes == kNoCap ? kUsualGroupBytes : max_bytes;
+}
 
 /// A session or queue may grow while it holds less than both (mqtt/access/tenant/share.h).
 struct Share {
@@ -53,6 +68,12 @@ struct Share {
     return held_bytes < bytes && held_messages < messages;
   }
   void fields(auto& f) { f(bytes, messages); }
+  /// Takes one byte if nothing is limited.
+  void fields_if_any(auto& f) {
+    bool limits = *this != Share{};
+    f(limits);
+    if (limits) fields(f);
+  }
 };
 inline constexpr Share kNoShare{0, 0};
 
@@ -336,9 +357,13 @@ struct Wake {
   void fields(auto& f) { f(from); }
 };
 
+/// Takes the route from a forgotten group, until a member joins or acknowledges. The range's leader
+/// proposes it when the group has reached its share.
+struct CutOff {};
+
 /// The variant index is stored in the log, so add new operations only at the end.
 using Operation = std::variant<Append, Join, Settle, Leave, Resign, Declare, Undeclare, Purge,
-                               MoveBack, Remove, Bar, Describe, PutState, ReadState, Wake>;
+                               MoveBack, Remove, Bar, Describe, PutState, ReadState, Wake, CutOff>;
 
 // -- answers --------------------------------------------------------------------------------------
 
@@ -365,8 +390,12 @@ struct Fill {
   std::uint64_t messages = 0;
   std::uint64_t max_bytes = 0;
   bool has_consumers = false;
+  bool is_forgotten = false;  ///< see kForgottenMs
 
-  void fields(auto& f) { f(bytes, messages, max_bytes, has_consumers); }
+  void fields(auto& f) {
+    f(bytes, messages, max_bytes, has_consumers);
+    if (f.since(5)) f(is_forgotten);
+  }
 };
 
 struct Answer {
