@@ -108,7 +108,8 @@ bool sane(const BatchResult& batch) {
              enough;
   }
   if (batch.of(World::kMembers)[Count::kSeeds] >= 100) {
-    enough = sane(batch.of(World::kMembers), {{Count::kAcked, 50}, {Count::kStarts, 5}},
+    enough = sane(batch.of(World::kMembers),
+                  {{Count::kAcked, 50}, {Count::kStarts, 5}, {Count::kOverflows, 0.02}},
                   {Fault::kCrash, Fault::kPause, Fault::kPartition, Fault::kMembership}) &&
              enough;
   }

@@ -368,9 +368,10 @@ bool Model::excuses(const Event& drop) const {
     case mqtt::Ground::demanded:
     case mqtt::Ground::revoked:
       return true;
-    // The history shows these by itself. So a clean session that has overflowed, and is still
-    // connected, has no excuse.
+    // The history shows an end by itself. So a clean session that overflows must be disconnected,
+    // unless it has reached a limit that is set.
     case mqtt::Ground::ended:
+      return options.has_limits && mqtt::Drop{drop.reason} == mqtt::Drop::queue_full;
     case mqtt::Ground::qos0:
       return false;
   }

@@ -7,9 +7,9 @@ namespace skald::sim {
 
 const char* name_of(Count count) {
   static constexpr std::array<const char*, kCounts> kNames = {
-      "seeds",     "events", "simulated hours", "acked",      "reads",     "elections", "configs",
-      "transfers", "splits", "snapshots",       "made",       "destroyed", "starts",    "messages",
-      "lost",      "syncs",  "served",          "full shares"};
+      "seeds",     "events", "simulated hours", "acked",       "reads",     "elections", "configs",
+      "transfers", "splits", "snapshots",       "made",        "destroyed", "starts",    "messages",
+      "lost",      "syncs",  "served",          "full shares", "overflows"};
   return kNames[static_cast<std::size_t>(count)];
 }
 

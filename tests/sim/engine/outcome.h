@@ -33,10 +33,11 @@ enum class Count : std::uint8_t {
   kMessages,
   kLost,
   kSyncs,
-  kServed,  ///< checks for stale reads, made on replicas that hold a serve lease
-  kShares,  ///< runs in which an absent receiver has reached its share, and refused publishes
+  kServed,     ///< checks for stale reads, made on replicas that hold a serve lease
+  kShares,     ///< runs in which an absent receiver has reached its share, and refused publishes
+  kOverflows,  ///< runs in which a connection was closed with 0x97
 };
-inline constexpr std::size_t kCounts = 18;
+inline constexpr std::size_t kCounts = 19;
 const char* name_of(Count count);
 
 struct Stats {

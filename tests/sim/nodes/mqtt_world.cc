@@ -34,8 +34,7 @@ constexpr Micros kLeaderless = 3 * kSecond;
 /// connection (see mqtt_links.cc), and then reconnect and resend the lost frames.
 constexpr Micros kCaughtUp = 6 * kSecond;
 
-// Only the workloads of these topics have limits. Nodes trace them, so that the checker hears of each
-// message that a full queue drops. In all other runs, nothing excuses a drop for lack of room.
+// Nodes trace these topics, so that the checker hears of each message that a full queue drops.
 constexpr std::string_view kOfSmallGroups = "w4/#";
 constexpr std::string_view kOfFullQueues = "w8/#";
 
@@ -104,6 +103,7 @@ class MqttWorld {
       outcome.stats[Count::kSyncs] += node->disk().counters().syncs;
     }
     outcome.stats[Count::kShares] = greedy_ && greedy_->has_filled_a_share() ? 1 : 0;
+    outcome.stats[Count::kOverflows] = stage_.history.text().contains(" srv=1 rc=151") ? 1 : 0;
     outcome.stats[Count::kSplits] = operator_.members().front()->inbox_splits();
     return outcome;
   }
@@ -287,7 +287,7 @@ class MqttWorld {
     if (!history.ok()) return {"history", history.error().message};
     checker::Options options;
     options.one_copy = true;
-    options.has_limits = !options_.node.traced.empty();
+    options.has_limits = options_.has_limits;
     if (greedy_) options.modest_tenant = kModestTenant;
     options.silences = silences_;
     options.eps_us = !silences_.empty() ? kApart
@@ -371,11 +371,29 @@ void draw_groups(MqttOptions& options) {
   if (random.one_in(2)) options.group_size = random.between(4, 60);
   if (!random.one_in(3)) return;
   options.node.traced = kOfSmallGroups;
+  options.has_limits = true;
   config::MqttOptions& mqtt = options.node.config.mqtt;
   mqtt.max_group_bytes = std::uint64_t{1} << random.between(10, 13);
   // Keep the default timeout if other workloads run, too, because their readers are slower.
   if (options.seed < kFirstSeedOfGroups) return;
   mqtt.slow_receiver_timeout_ms = static_cast<std::int32_t>(random.between(100, 2000));
+}
+
+/// Slow and absent readers reach a limit that is set. In half of the seeds they have none, but so
+/// little memory that the clean session overflows.
+void fill_queues(Random& random, MqttOptions& options) {
+  config::MqttOptions& mqtt = options.node.config.mqtt;
+  options.loads = {};
+  options.node.traced = kOfFullQueues;
+  const auto most = static_cast<std::uint32_t>(random.between(5, 100));
+  mqtt.slow_receiver_timeout_ms = static_cast<std::int32_t>(random.between(100, 2000));
+  options.has_limits = options.seed % 2 == 0;
+  if (options.has_limits) {
+    mqtt.max_queued_messages = most;
+  } else {
+    options.node.delivery_bytes = 64 << 10;
+    mqtt.publisher_credit = 1 << 10;
+  }
 }
 
 void keep_presence(MqttOptions& options) {
@@ -448,6 +466,7 @@ void run_out_of_room(MqttOptions& options) {
   // reserve, which is 4 MiB here.
   node.raft_inflight_bytes /= node.config.node.disk_reserve_bytes / (4 << 20);
   node.traced.clear();
+  options.has_limits = false;
   node.config.mqtt.max_group_bytes = config::MqttOptions{}.max_group_bytes;
   // Megabytes must pass within seconds, and the modest tenant's readers must keep up.
   node.network_delay = std::min<Micros>(node.network_delay, 512);
@@ -495,10 +514,7 @@ void change_members(MqttOptions& options) {
     config.node.stop_grace_s = 10;
   }
   if (!random.one_in(5) || options.seed >= kFirstSeedOfGroups) return;
-  options.loads = {};
-  options.node.traced = kOfFullQueues;
-  config.mqtt.max_queued_messages = static_cast<std::uint32_t>(random.between(5, 100));
-  config.mqtt.slow_receiver_timeout_ms = static_cast<std::int32_t>(random.between(100, 2000));
+  fill_queues(random, options);
 }
 
 std::string describe(const MqttOptions& options) {

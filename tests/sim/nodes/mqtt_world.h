@@ -31,6 +31,7 @@ struct MqttOptions {
   // Membership changes. The faults above are injected anew during each change.
   std::vector<Change> changes;
   std::size_t group_size = 3;
+  bool has_limits = false;  // see checker::Options
   // If set, the smallest node has this capacity, and a greedy tenant fills it (greedy_tenant.h).
   std::optional<tenant::Amount> room;
   Micros slow_sync = 0;            // extra delay of each sync on one node's disk during load
