@@ -241,7 +241,9 @@ constexpr Key kNamedKeys[] = {
   {"sink", "tags", in_sink<&K::tags>, 0, 32, "name",
    "InfluxDB: the columns or JSON keys that become tags; none = `topic`", {}, kReload},
   {"sink", "text_fields", in_sink<&K::text_fields>, 0, 256, "name",
-   "InfluxDB: the columns or JSON keys whose text is written; other text is left out", {}, kReload},
+   "InfluxDB: the columns or JSON keys whose text is written; other text is left out; none = all "
+   "text, as NAME_text",
+   {}, kReload},
   {"sink", "resend_s", in_sink<&K::resend_s>, 0, 3600, "s",
    "InfluxDB: after an outage, send again the lines that were confirmed this long before it; "
    "0 = 15 for VictoriaMetrics, and none for others",

@@ -50,8 +50,8 @@ void add_readings(const NodeState& node, problem::Readings& now) {
     now.backup_due_ms = backups->next_ms;
   }
   for (const admin::SinkInfo& sink : node.sinks.all())
-    now.sinks.push_back({sink.name, trouble_of(sink), sink.without_birth, sink.without_birth_topic,
-                         sink.without_fields, sink.without_fields_topic});
+    now.sinks.push_back(
+        {sink.name, trouble_of(sink), sink.without_birth, sink.without_birth_topic});
   for (const auto& [name, bridge] : node.bridges.all()) {
     now.bridges.push_back({name,
                            bridge.troubles.empty() ? "" : bridge.troubles.front(),

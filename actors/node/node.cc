@@ -619,7 +619,7 @@ class Node {
             [acceptor = state_.acceptor](int fd, auth::IdentityRef identity) {
               send_to(acceptor, OwnClient{fd, std::move(identity)});
             },
-            &state_.drops, &state_.budgets};
+            &state_.budgets};
   }
 
   void tell_of(const NodeServes& serves) {

@@ -157,8 +157,6 @@ void SinkThread::report() {
   const sink::Message* const blocking = core_.blocking();
   const std::string tenant(config::tenant_of({.tenant = options_.tenant}));
   if (is_here) core_.set_room(host_->budgets->room(tenant, tenant::Place::inboxes).share.memory);
-  host_->drops->add(tenant, mqtt::Drop::without_fields,
-                    stats.without_fields - std::exchange(reported_drops_, stats.without_fields));
   host_->status->set(
       {.name = options_.name,
        .tenant = tenant,
@@ -174,8 +172,6 @@ void SinkThread::report() {
        .failures = stats.failures,
        .remote_text = stats.remote_text,
        .without_rows = stats.without_rows,
-       .without_fields = stats.without_fields,
-       .without_fields_topic = stats.without_fields_topic,
        .resent = stats.resent,
        .blocked_id = std::string(blocking == nullptr ? "" : blocking->id),
        .blocked_topic = std::string(blocking == nullptr ? "" : blocking->topic),

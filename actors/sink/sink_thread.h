@@ -64,7 +64,6 @@ class SinkThread : public std::enable_shared_from_this<SinkThread> {
   std::atomic<bool> is_stopping_ = false;
   std::atomic<bool> is_cancelled_ = false;
   std::optional<ActorStats> actor_stats_;  // exists while the sink runs
-  std::uint64_t reported_drops_ = 0;
   std::promise<void> ended_;
   const std::future<void> end_ = ended_.get_future();
   std::thread thread_;

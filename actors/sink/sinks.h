@@ -9,7 +9,6 @@
 #include <string>
 #include <vector>
 
-#include "actors/state/shared_drops.h"
 #include "actors/state/sink_status.h"
 #include "config/base/result.h"
 #include "config/options.h"
@@ -27,7 +26,6 @@ struct SinkHost {
   std::function<bool(const std::string& name, std::string_view key)> runs_here;
   /// Hands the socket to the node, which serves it as an MQTT connection of an own client.
   std::function<void(int fd, auth::IdentityRef identity)> serve;
-  SharedDrops* drops = nullptr;
   tenant::StorageBudgets* budgets = nullptr;
 };
 

@@ -319,10 +319,10 @@ constexpr KindInfo kKinds[] = {
    "Give the user that right, or correct the client's topic."},
   {Kind::messages_lost, "messages_lost", Severity::error, {.events = 10, .subjects = 1},
    "the cause, such as a role",
-   "Acknowledged messages are lost: denied publishes of MQTT 3 get acks, a session has lost the "
-   "right to its waiting messages, or a sink finds nothing to write.",
-   "`skald ctl denials` and `skald ctl may` name the rule; for a sink, see `skald ctl sinks`.",
-   "Correct the role, the clients' topics or the sink; `skald ctl journal` has the last changes."},
+   "Acknowledged messages are lost: denied publishes of MQTT 3 get acks, or a session has lost "
+   "the right to its waiting messages.",
+   "`skald ctl denials` and `skald ctl may` name the rule.",
+   "Correct the role or the clients' topics; `skald ctl journal` has the last changes."},
   {Kind::filter_misses, "filter_misses", Severity::error, {.lasts_s = 30, .events = 3},
    "a sink, a queue or a stream",
    "It has got nothing since its filter was changed, while the messages of its old filter go on, "

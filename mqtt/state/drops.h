@@ -49,7 +49,6 @@ enum class Ground : std::uint8_t {
   X(purged, asked, none, false)                          \
   X(ended, ended, none, false)                           \
   X(by_bridge, asked, none, false)                       \
-  X(without_fields, asked, none, false)                  \
   X(denied, asked, none, false)
 
 #define SKALD_X(reason, ...) reason,

@@ -69,7 +69,7 @@ async function readBridges(asks) {
 
 const sinkColumns = (speed) => [kState, speed("In", (one) => one.counts?.appended), speed("Done", (one) => one.counts?.settled),
   number("Lag", (one) => queueLink(one, "sink:", lag(one.lag_messages, one.lag_s))),
-  number("No row", (one) => count(one.without_rows + one.without_fields)),
+  number("No row", (one) => count(one.without_rows)),
   number("Dead letters", (one) => queueLink(one, "dead:", count(one.dead)))];
 
 /** `read` resolves to {rows, scope, more, last}; the next batch begins after `last`. The `keys` of a row are its definition: a list of texts for each key. */

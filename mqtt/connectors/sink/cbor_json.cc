@@ -3,6 +3,7 @@
 #include <cbor.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "config/base/json_writer.h"
 #include "mqtt/access/auth/base64.h"
@@ -57,6 +58,15 @@ cbor_callbacks token_callbacks() {
   return on;
 }
 
+void multiply_add(std::string& decimal, unsigned factor, unsigned carry) {
+  for (char& digit : decimal | std::views::reverse) {
+    carry += (digit - '0') * factor;
+    digit = static_cast<char>('0' + carry % 10);
+    carry /= 10;
+  }
+  if (carry > 0) decimal.insert(0, std::to_string(carry));
+}
+
 /// Its functions return false for bad input.
 class CborWriter {
  public:
@@ -94,8 +104,8 @@ class CborWriter {
     if (token.kind == Token::tag) return levels > 0 && tagged(*token.size, levels - 1);
     if (std::string whole; token.kind == Token::text || token.kind == Token::bytes) {
       if (!join(token, whole)) return false;
-      json_writer::put_quoted(out_, token.kind == Token::text ? whole : auth::base64(whole, true));
-      return true;
+      return json_writer::put_quoted(out_,
+                                     token.kind == Token::text ? whole : auth::base64(whole, true));
     }
     out_ += token.json;
     return !token.json.empty();
@@ -141,10 +151,12 @@ class CborWriter {
         return json_writer::put_quoted(out_, rfc3339_text(*time_us));
     }
     if (std::string digits; (tag == kBig || tag == kBigNegative) && token.kind == Token::bytes) {
-      if (!join(token, digits)) return false;
-      double number = 0;
-      for (const unsigned char digit : digits) number = number * 256 + digit;
-      out_ += json_number(tag == kBig ? number : -1 - number);
+      constexpr std::size_t kMaxBytes = 128;  // as much as a double can hold
+      if (!join(token, digits) || digits.size() > kMaxBytes) return false;
+      std::string number = "0";
+      for (const unsigned char digit : digits) multiply_add(number, 256, digit);
+      if (tag == kBigNegative) multiply_add(number, 1, 1);
+      out_.append(tag == kBig ? "" : "-").append(number);
       return true;
     }
     return tag == kDecimal && token.kind == Token::array ? decimal(token, levels)
@@ -157,13 +169,12 @@ class CborWriter {
     if (exponent.kind != Token::integer || !item(next(), levels) ||
         (head.size ? *head.size != 2 : next().kind != Token::end))
       return false;
-    // By way of its text, 27315e-2 is exactly 273.15. A big number may have an exponent already.
-    const std::string mantissa = out_.substr(begin);
-    const double number = read_number(mantissa + "e" + exponent.json)
-                              .value_or(read_number(mantissa).value_or(NAN) *
-                                        std::pow(10, *read_number(exponent.json)));
+    // By way of its text, 27315e-2 is exactly 273.15.
+    const std::string text = out_.substr(begin) + "e" + exponent.json;
+    const std::optional<double> number = read_number(text);
+    if (!number) return false;
     out_.resize(begin);
-    out_ += json_number(number);
+    out_ += keeps_digits(*number, text) ? json_number(*number) : text;
     return true;
   }
 

@@ -55,10 +55,12 @@ class JsonWalk {
     return ok;
   }
   bool leaf() {
-    if (take("null") || (is_lenient_ && no_number())) return true;
+    if (take("null")) return true;
     const char* const begin = rest_.data();
     const bool is_string = take("\"");
-    if (is_string ? !string() : !take("true") && !take("false") && !number()) return false;
+    if (is_string ? !string()
+                  : !take("true") && !take("false") && !(is_lenient_ && no_number()) && !number())
+      return false;
     if (visit_ == nullptr) return true;
     (*visit_)(path_, is_string ? Value{Value::Kind::text, text_}
                                : Value{Value::Kind::json, {begin, rest_.data()}});
@@ -118,7 +120,7 @@ class JsonWalk {
       rest_.remove_prefix(run);
       if (take("\"")) return true;
       if (is_lenient_ && !rest_.empty() && (rest_[0] != '\\' || rest_.starts_with("\\u0000"))) {
-        if (visit_ != nullptr && rest_[0] != '\\') text_ += rest_[0];
+        if (visit_ != nullptr) text_ += rest_[0] == '\\' ? '\0' : rest_[0];
         rest_.remove_prefix(rest_[0] == '\\' ? 6 : 1);
         continue;
       }

@@ -34,7 +34,7 @@ bool is_jsonb(std::string_view text);
 bool is_json_of_device(std::string_view text);
 
 /// Gets the keys and indexes that lead to a value, joined by `_`. The value is a text, or JSON for
-/// a number, `true` or `false`.
+/// a number, NaN, infinity, `true` or `false`.
 using LeafVisitor = std::function<void(std::string_view path, const Value& value)>;
 /// Visits each string, number and boolean. Each path begins with `prefix`. Requires:
 /// is_json_of_device().

@@ -6,6 +6,7 @@
 #include "config/base/hex.h"
 #include "config/base/text.h"
 #include "config/base/utf8.h"
+#include "mqtt/access/auth/base64.h"
 #include "mqtt/connectors/sink/readings.h"
 #include "mqtt/protocol/codec/utf8.h"
 
@@ -56,15 +57,15 @@ std::string field_text(std::string_view text) {
   std::string out = "\"";
   for (const char c : text) {
     if (c == '"' || c == '\\') out += '\\';
-    out += static_cast<unsigned char>(c) < ' ' ? ' ' : c;
+    out += c;
   }
   return out += '"';
 }
 
 }  // namespace
 
-LineWriter::LineWriter(const config::SinkOptions& options)
-    : default_measurement_(options.measurement) {
+LineWriter::LineWriter(const config::SinkOptions& options, bool has_all_text)
+    : default_measurement_(options.measurement), has_all_text_(has_all_text) {
   for (const std::string& name : options.tags) {
     if (std::ranges::count(tags_, plain_name(name), &Tag::name) == 0)
       tags_.push_back({plain_name(name)});
@@ -112,7 +113,10 @@ void LineWriter::add_leaf(std::string_view path, const Value& value) {
   std::string name = plain_name(path);
   if (add_named(name, value)) return;
   const std::optional<double> number = reading_of(value);
-  if (number) return add_field(std::move(name), shortest_text(*number));
+  const std::string text = value.text();
+  if (number) add_field(name, shortest_text(*number));
+  if (number && keeps_digits(*number, text)) return;
+  if (number || has_all_text_) return add_text(name, "_text", text);
   if (left_out_.size() < 500 && !uses_.contains(lower_case(name)))
     left_out_.append(left_out_.empty() ? "`" : ", `").append(name).append("`");
 }
@@ -125,9 +129,15 @@ bool LineWriter::add_named(const std::string& name, const Value& value) {
     return true;
   }
   if (std::ranges::count(text_fields_, name) == 0) return false;
-  const std::string text = value.text();
-  if (value.kind != Value::Kind::null && codec::is_utf8(text)) add_field(name, field_text(text));
+  if (value.kind != Value::Kind::null) add_text(name, "", value.text());
   return true;
+}
+
+/// A line cannot hold line breaks, nor bytes that are no UTF-8.
+void LineWriter::add_text(const std::string& name, std::string_view suffix, std::string_view text) {
+  if (codec::is_mqtt_string(text) && text.find_first_of("\r\n") == text.npos)
+    return add_field(name + std::string(suffix), field_text(text));
+  add_field(name + "_base64", field_text(auth::base64(text, true)));
 }
 
 void LineWriter::add_field(std::string name, std::string_view text) {

@@ -2,6 +2,8 @@
 // (docs/guides/time-series.md).
 //
 // Every number and boolean is a float, so that no two devices disagree about the type of a field.
+// For the same reason, text has a field of its own, NAME_text. So have the digits of a number that
+// the float has rounded.
 // Names are reduced to letters, digits and `_`, and differ even if their case is ignored.
 #pragma once
 
@@ -25,7 +27,8 @@ class LineWriter {
   /// QuestDB allows 127, and a name that clashes gets a suffix.
   static constexpr std::size_t kMaxNameBytes = 120;
 
-  explicit LineWriter(const config::SinkOptions& options);
+  /// Unless `has_all_text`, it writes only the text that `text_fields` names.
+  LineWriter(const config::SinkOptions& options, bool has_all_text);
 
   void begin();
   /// An empty name leaves the configured one.
@@ -55,9 +58,11 @@ class LineWriter {
 
   void add_leaf(std::string_view name, const Value& value);
   bool add_named(const std::string& name, const Value& value);
+  void add_text(const std::string& name, std::string_view suffix, std::string_view text);
   void add_field(std::string name, std::string_view text);
 
   const std::string default_measurement_;
+  const bool has_all_text_;
   std::vector<Tag> tags_;  // sorted by name, as InfluxDB prefers
   std::vector<std::string> text_fields_;
   // Of the current line.

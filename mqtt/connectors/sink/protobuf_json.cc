@@ -142,7 +142,7 @@ class ProtobufWriter {
       }
       case Field::CPPTYPE_STRING: {
         const std::string text = get(&R::GetString, &R::GetRepeatedString);
-        json_writer::put_quoted(
+        is_other_type |= !json_writer::put_quoted(
             out, field->type() == Field::TYPE_BYTES ? auth::base64(text, true) : text);
         return;
       }

@@ -6,15 +6,18 @@
 #include <string_view>
 
 #include "mqtt/connectors/sink/json.h"
+#include "mqtt/protocol/codec/utf8.h"
 
 namespace skald::sink {
 
 /// Visits each value of a JSON payload. Any other payload is one value, with an empty path.
 inline void visit_payload(std::string_view payload, const LeafVisitor& visit) {
+  const std::string_view whole = payload;
   if (payload.ends_with('\0')) payload.remove_suffix(1);  // some firmware sends its C string whole
   if (is_json_of_device(payload)) return visit_leaves(payload, "", visit);
-  if (payload.empty()) return;
-  visit("", {read_number(payload) ? Value::Kind::json : Value::Kind::text, payload});
+  if (read_number(payload)) return visit("", {Value::Kind::json, payload});
+  const bool is_text = !payload.empty() && codec::is_mqtt_string(payload);
+  if (!whole.empty()) visit("", {Value::Kind::text, is_text ? payload : whole});
 }
 
 /// At least the number of values in a JSON text, with arrays and objects. It needs no parsing.

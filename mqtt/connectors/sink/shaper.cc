@@ -58,8 +58,10 @@ bool has_object_rows(const config::SinkOptions& options) {
 
 Result<Shaper> Shaper::make(const config::SinkOptions& options) {
   Shaper shaper(options);
-  if (options.type == SinkType::influxdb) shaper.line_.emplace(options);
-  if (shaper.line_) shaper.metric_line_.emplace(MetricRow::line_options(options));
+  if (options.type == SinkType::influxdb) {
+    shaper.line_.emplace(options, options.text_fields.empty());
+    shaper.metric_line_.emplace(MetricRow::line_options(options), options.text_fields.empty());
+  }
   if (options.select.empty() && !options.descriptor_set.empty())
     return Error{"is missing; only its protobuf() uses `descriptor_set`"};
   if (options.select.empty()) return shaper;
@@ -248,6 +250,9 @@ Status Shaper::fill_line(MadeRow& row, const Row& message, Values values, bool h
   if (left_out_.empty()) left_out_ = line.left_out();
   if (line.field_count() > LineWriter::kMaxFields)
     return Error{"a line has over " + std::to_string(LineWriter::kMaxFields) + " fields"};
+  const bool has_chosen_fields = select_ || metric_ != nullptr || !options_.text_fields.empty();
+  if (line.field_count() == 0 && !has_chosen_fields)
+    return Error{"its payload has no value, and a line needs a field"};
   lacked_fields_ |= line.field_count() == 0;
   if (line.field_count() == 0) return {};
   std::string series = line.series();

@@ -118,13 +118,8 @@ void Sink::shape(std::unique_ptr<Message> message, std::uint64_t now_ms) {
   }
   stats_.bad_metrics += shaper_->bad_metrics();
   if (message->row_count() > 0) return batcher_.add(std::move(message));
-  if (shaper_->lacked_fields()) {
-    ++stats_.without_fields;
-    stats_.without_fields_topic = message->topic;
-  } else {
-    ++stats_.without_rows;
-    refused_ = 0;
-  }
+  ++stats_.without_rows;
+  refused_ = 0;
   acknowledge(message->packet_id);
 }
 

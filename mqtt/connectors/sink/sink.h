@@ -33,13 +33,11 @@ struct Stats {
   std::uint64_t delivered = 0;
   std::uint64_t dead_letters = 0;
   std::uint64_t failures = 0;
-  std::uint64_t without_rows = 0;    ///< messages of which `select` has made no row
-  std::uint64_t without_fields = 0;  ///< messages whose rows all lacked a field for line protocol
-  std::string without_fields_topic;  ///< of the last one
-  std::uint64_t resent = 0;          ///< messages that went again, for `resend_s`
-  std::uint64_t without_birth = 0;   ///< Sparkplug messages that no birth has explained
-  std::string without_birth_topic;   ///< of the last one
-  std::uint64_t bad_metrics = 0;     ///< see MetricReader
+  std::uint64_t without_rows = 0;   ///< messages of which `select` or `text_fields` has left no row
+  std::uint64_t resent = 0;         ///< messages that went again, for `resend_s`
+  std::uint64_t without_birth = 0;  ///< Sparkplug messages that no birth has explained
+  std::string without_birth_topic;  ///< of the last one
+  std::uint64_t bad_metrics = 0;    ///< see MetricReader
   std::string last_error;
   std::string remote_text;  ///< Outcome::remote_text of the last error
   std::uint64_t last_error_ms = 0;

@@ -41,6 +41,7 @@ class SparkplugWriter {
   bool is_full() const { return out_.size() > kMaxJsonBytes; }
   Result<std::string> finish() {
     if (is_full()) return Error{"its JSON has over " + std::to_string(kMaxJsonBytes) + " bytes"};
+    if (!is_exact_) return Error{"a value does not fit its type, or a string is not UTF-8"};
     return std::move(out_);
   }
   /// True if the metric's integer is negative for one of the types that can hold it.
@@ -83,6 +84,8 @@ class SparkplugWriter {
   /// Senders disagree about the bits above the width of a negative number, so these are cut off.
   void integer(std::uint64_t bits, DataType::Form form, unsigned bytes) {
     const unsigned unused = 64 - 8 * bytes;
+    const std::uint64_t sign_and_above = bits >> (8 * bytes - 1);
+    is_exact_ &= std::has_single_bit(sign_and_above + 1);
     out_ += form == DataType::unsigned_integer
                 ? std::to_string(bits << unused >> unused)
                 : std::to_string(static_cast<std::int64_t>(bits << unused) >> unused);
@@ -100,7 +103,7 @@ class SparkplugWriter {
       if (n < 2) return integer(field->bits, type.form, type.bytes != 0 ? type.bytes : 4 << n);
       if (n < 4) return real(field->bits, 4 << (n - 2));
       if (n == 4) out_ += field->bits != 0 ? "true" : "false";
-      if (n == 5) json_writer::put_quoted(out_, field->bytes);
+      if (n == 5) is_exact_ &= json_writer::put_quoted(out_, field->bytes);
       return;
     }
     out_ += "null";
@@ -117,6 +120,7 @@ class SparkplugWriter {
     out_ += '[';
     if (type.form == DataType::flag && bytes.size() >= 4) {
       const std::uint64_t count = take(4);
+      is_exact_ &= count <= 8 * bytes.size();
       for (std::size_t i = 0; i < count && i / 8 < bytes.size() && !is_full(); ++i) {
         separate();
         out_ += (bytes[i / 8] & 0x80 >> i % 8) != 0 ? "true" : "false";
@@ -125,7 +129,7 @@ class SparkplugWriter {
     while (type.form == DataType::string && !bytes.empty()) {
       const std::string_view one = bytes.substr(0, bytes.find('\0'));
       separate();
-      json_writer::put_quoted(out_, one);
+      is_exact_ &= json_writer::put_quoted(out_, one);
       bytes.remove_prefix(std::min(one.size() + 1, bytes.size()));
     }
     while (type.bytes != 0 && bytes.size() >= type.bytes) {
@@ -133,6 +137,7 @@ class SparkplugWriter {
       type.form == DataType::real ? real(take(type.bytes), type.bytes)
                                   : integer(take(type.bytes), type.form, type.bytes);
     }
+    is_exact_ &= type.bytes == 0 || bytes.empty();
     out_ += ']';
   }
 
@@ -225,6 +230,7 @@ class SparkplugWriter {
   std::string out_;
   json_writer::Members json_{out_};
   bool lacks_type_ = false;
+  bool is_exact_ = true;
 };
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include <charconv>
 #include <cmath>
+#include <limits>
 
 namespace skald::sink {
 namespace {
@@ -9,6 +10,13 @@ namespace {
 std::string digits_of(auto number) {
   char text[32];
   return {text, std::to_chars(text, text + sizeof text, number).ptr};
+}
+
+std::string significant_digits(std::string_view number) {
+  std::string digits(number.substr(0, number.find_first_of("eE")));
+  std::erase_if(digits, [](char c) { return c < '0' || c > '9'; });
+  digits.erase(digits.find_last_not_of('0') + 1);
+  return digits.erase(0, digits.find_first_not_of('0'));
 }
 
 }  // namespace
@@ -38,6 +46,16 @@ std::optional<double> read_number(std::string_view text) {
   if (error != std::errc{} || end != text.data() + text.size() || !std::isfinite(number))
     return std::nullopt;
   return number;
+}
+
+bool keeps_digits(double number, std::string_view text) {
+  if (text.size() <= std::numeric_limits<double>::digits10) return true;
+  const std::string digits = significant_digits(text);
+  if (digits.empty()) return true;
+  std::string again(digits.size() + 8, '\0');  // with a sign, a point and an exponent
+  std::to_chars(again.data(), again.data() + again.size(), number, std::chars_format::scientific,
+                static_cast<int>(digits.size() - 1));
+  return significant_digits(again) == digits;
 }
 
 std::optional<std::string> from_hex(std::string_view text) {

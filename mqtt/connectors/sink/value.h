@@ -45,6 +45,9 @@ std::string json_number(std::floating_point auto number) {
 /// Absent for any other text, and for a number that is not finite.
 std::optional<double> read_number(std::string_view text);
 
+/// True if `number`, which was read from `text`, has kept each of its digits.
+bool keeps_digits(double number, std::string_view text);
+
 /// Absent unless `text` is an even number of hexadecimal digits.
 std::optional<std::string> from_hex(std::string_view text);
 

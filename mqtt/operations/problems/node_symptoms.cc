@@ -144,11 +144,6 @@ void add_integrations(const Readings& before, const Readings& now, Symptoms& to)
       to.add(Kind::birth_missing, {}, sink.name,
              "no birth explains the metrics on " + problem::shown(sink.dropped_topic), count);
     }
-    if (const auto count = newly_dropped(before.sinks, sink, &Readings::Integration::lost)) {
-      to.add(
-          Kind::messages_lost, {}, {sink.lost_topic, "sink " + sink.name},
-          [] { return "a message on this topic has no field for InfluxDB"; }, count);
-    }
   }
   for (const Readings::Integration& bridge : now.bridges) {
     if (!bridge.trouble.empty()) to.add(Kind::bridge_failing, {}, bridge.name, bridge.trouble);

@@ -78,29 +78,27 @@ struct SinkInfo {
   /// One of "running", "lagging", "failing", "starting", "standby", "paused" or "removed". Of a
   /// removed sink, only the queue is left.
   std::string state{};
-  std::string last_error{};            ///< its last error; empty: none
-  std::uint64_t last_error_ms = 0;     ///< when that was, in ms since 1970
-  std::uint64_t delivered = 0;         ///< messages that the target has confirmed
-  std::uint64_t dead_letters = 0;      ///< messages that it has given up
-  std::uint64_t failures = 0;          ///< tries that have failed
-  std::uint64_t lag_messages = 0;      ///< messages in the sink's queue
-  std::uint64_t lag_s = 0;             ///< age of the oldest queued message
-  std::string remote_text{};           ///< the target's last error text; empty for the role read
-  std::uint64_t without_rows = 0;      ///< messages of which `select` has made no row
-  std::uint64_t without_fields = 0;    ///< messages that had no field for InfluxDB
-  std::string without_fields_topic{};  ///< the topic of the last such message
-  std::uint64_t resent = 0;            ///< confirmed messages that went again, for `resend_s`
-  std::string blocked_id{};            ///< the message that blocks the sink; empty: none
-  std::string blocked_topic{};         ///< the topic of that message
-  std::uint64_t blocked_tries = 0;     ///< how often it was tried
-  std::uint64_t without_birth = 0;     ///< Sparkplug messages given up for lack of a birth
-  std::string without_birth_topic{};   ///< the topic of the last such message
-  std::uint64_t bad_metrics = 0;       ///< Sparkplug metrics left out for quality or time
-  std::uint64_t birth_bytes = 0;       ///< memory of the Sparkplug births that it knows
+  std::string last_error{};           ///< its last error; empty: none
+  std::uint64_t last_error_ms = 0;    ///< when that was, in ms since 1970
+  std::uint64_t delivered = 0;        ///< messages that the target has confirmed
+  std::uint64_t dead_letters = 0;     ///< messages that it has given up
+  std::uint64_t failures = 0;         ///< tries that have failed
+  std::uint64_t lag_messages = 0;     ///< messages in the sink's queue
+  std::uint64_t lag_s = 0;            ///< age of the oldest queued message
+  std::string remote_text{};          ///< the target's last error text; empty for the role read
+  std::uint64_t without_rows = 0;     ///< messages of which the settings have left no row
+  std::uint64_t resent = 0;           ///< confirmed messages that went again, for `resend_s`
+  std::string blocked_id{};           ///< the message that blocks the sink; empty: none
+  std::string blocked_topic{};        ///< the topic of that message
+  std::uint64_t blocked_tries = 0;    ///< how often it was tried
+  std::uint64_t without_birth = 0;    ///< Sparkplug messages given up for lack of a birth
+  std::string without_birth_topic{};  ///< the topic of the last such message
+  std::uint64_t bad_metrics = 0;      ///< Sparkplug metrics left out for quality or time
+  std::uint64_t birth_bytes = 0;      ///< memory of the Sparkplug births that it knows
   SKALD_RECORD(name, tenant, type, node, state, last_error, last_error_ms, delivered, dead_letters,
-               failures, lag_messages, lag_s, remote_text, without_rows, without_fields,
-               without_fields_topic, resent, blocked_id, blocked_topic, blocked_tries,
-               without_birth, without_birth_topic, bad_metrics, birth_bytes)
+               failures, lag_messages, lag_s, remote_text, without_rows, resent, blocked_id,
+               blocked_topic, blocked_tries, without_birth, without_birth_topic, bad_metrics,
+               birth_bytes)
 };
 
 struct Sinks {
@@ -140,7 +138,7 @@ struct ListSinks {
       rows.push_back({one.name, or_dash(one.type), one.node ? name_of(status, one.node) : "-",
                       one.state, std::to_string(one.lag_messages), duration_text(one.lag_s),
                       std::to_string(one.delivered), std::to_string(one.dead_letters),
-                      std::to_string(one.without_rows + one.without_fields)});
+                      std::to_string(one.without_rows)});
       if (one.state == "removed") {
         notes += one.name +
                  ": no node has this sink, but its queue keeps its messages; `undeclare sink:" +
@@ -160,11 +158,6 @@ struct ListSinks {
       if (one.bad_metrics > 0) {
         notes += one.name + ": metrics of bad quality, or old ones without a time, are left out: " +
                  std::to_string(one.bad_metrics) + "\n";
-      }
-      if (one.without_fields > 0) {
-        notes += one.name + ": messages without a field are not written: " +
-                 std::to_string(one.without_fields) + ", the last on " +
-                 config::quoted(one.without_fields_topic) + "\n";
       }
     }
     return table(rows) + notes + below(answer.scope, status, false);

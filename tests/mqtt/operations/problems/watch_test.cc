@@ -186,15 +186,6 @@ BOOST_FIXTURE_TEST_CASE(a_bridge_that_drops_acknowledged_messages_is_an_error, N
   BOOST_TEST(list().starts_with("messages_dropped \"bridge cloud\""));
 }
 
-BOOST_FIXTURE_TEST_CASE(a_sink_that_finds_no_field_in_many_messages_is_an_error, Nodes) {
-  nodes[0].readings.sinks = {{.name = "influx", .lost = 9, .lost_topic = "devices/7"}};
-  pass(3);
-  BOOST_TEST(list() == "");
-  nodes[0].readings.sinks[0].lost = 10;
-  pass(3);
-  BOOST_TEST(list() == "messages_lost \"sink influx\"");
-}
-
 BOOST_FIXTURE_TEST_CASE(a_flood_of_causes_is_bounded, Nodes) {
   int client = 0;
   pass(30, [&](Symptoms& to) {
