@@ -60,12 +60,11 @@ constexpr Option kOptions[] = {
   {"max_packet_size", Group::broker, Rule::taken, "mqtt", "max_packet_size",
    "without it 16 MiB; Mosquitto takes 256 MiB"},
   {"max_queued_bytes", Group::broker, Rule::taken, "mqtt", "max_queued_bytes",
-   "without it 64 MiB for each session, or 64 GiB beside `max_queued_messages`; Mosquitto has no "
-   "limit. Topics and properties count, too. It also raises `max_group_bytes`", kNoQueueLimit},
+   "without it the import writes 64 GiB, because Mosquitto has no limit. Topics and properties "
+   "count, too. It also raises `max_group_bytes`", kNoQueueLimit},
   {"max_queued_messages", Group::broker, Rule::taken, "mqtt", "max_queued_messages",
-   "without it only bytes are limited; Mosquitto keeps 1000 messages. It also raises "
-   "`max_queued_bytes` and `max_group_bytes`; the [share of disk and memory](../guides/room.md) "
-   "still holds"},
+   "without it the import writes Mosquitto's 1000. It also raises `max_group_bytes`; the "
+   "[share of disk and memory](../guides/room.md) still holds"},
   {"memory_limit", Group::broker, Rule::missing, "", "",
    "`[node] queue_memory_bytes` limits the queues, `MemoryMax=` of systemd the process"},
   {"message_size_limit", Group::broker, Rule::other, "tenant.default", "MaxUserPayloadBytes",
@@ -75,12 +74,13 @@ constexpr Option kOptions[] = {
    "each listener has its own rule for anonymous clients; there is one password file and one ACL "
    "file for all"},
   {"persistence", Group::broker, Rule::other, "node", "data_dir",
-   "a directory of its own; `--data` names it"},
+   "a directory of its own; `--data` names it. Without either, the import writes an empty one, so "
+   "that everything is in memory"},
   {"persistence_file", Group::broker, Rule::other, "node", "data_dir", "Skald has its own format"},
   {"persistence_location", Group::broker, Rule::other, "node", "data_dir",
    "Skald has a directory of its own"},
   {"persistent_client_expiration", Group::broker, Rule::other, "mqtt", "v3_session_expiry_s",
-   "without it 60 days; Mosquitto keeps sessions for ever"},
+   "without it the import writes 0, because Mosquitto keeps sessions for ever"},
   {"pid_file", Group::broker, Rule::needless, "", "", "the service manager knows the process"},
   {"queue_qos0_messages", Group::broker, Rule::missing, "", "",
    "use QoS 1 for messages that offline clients must get"},

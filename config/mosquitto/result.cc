@@ -25,6 +25,11 @@ void Table::set(std::string_view key, std::string value, std::string origin) {
   }
 }
 
+void Table::complete(std::string_view key, std::string value, std::string origin) {
+  if (!std::ranges::contains(entries_, key, &Entry::key))
+    set(key, std::move(value), std::move(origin));
+}
+
 std::string Table::text() const {
   std::string out = title_ + "\n";
   for (const Entry& entry : entries_) {

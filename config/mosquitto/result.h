@@ -33,6 +33,8 @@ class Table {
 
   /// Sets `key` to `value`, which must be in TOML syntax. `origin` is written as a comment on it.
   void set(std::string_view key, std::string value, std::string origin);
+  /// The same, unless the key is set.
+  void complete(std::string_view key, std::string value, std::string origin);
   bool empty() const { return entries_.empty(); }
   std::string text() const;
 

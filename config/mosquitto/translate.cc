@@ -17,6 +17,8 @@ namespace skald::config::mosquitto {
 namespace {
 
 constexpr const char* kAsHere = "as here";
+/// Mosquitto drops what an absent member of a group has no room for, so a group needs a limit.
+constexpr std::int64_t kGroupBytes = 256 << 20;
 constexpr std::string_view kTenant = "tenant.default";
 constexpr std::string_view kOneOfSeveral = "Skald has no such limit for one listener of several";
 
@@ -71,6 +73,7 @@ class Translator {
       row(Rule::needless, line.place, shown(line), "", "built in here, or used by no listener");
     }
     implied_limits();
+    mosquitto_defaults();
     sums();
     for (const OldBridge& bridge : broker_.bridges) {
       if (auto table = translate_bridge(bridge, made_.rows)) bridges_.push_back(std::move(*table));
@@ -235,10 +238,8 @@ class Translator {
   /// Raises the defaults of limits that Mosquitto lacks, where they would undercut a line.
   void implied_limits() {
     constexpr std::int64_t kBesidePayload = 128 << 10;  // room for the topic and properties
-    const MqttOptions usual;
-    std::map<std::string_view, std::uint64_t> now{{"max_packet_size", usual.max_packet_size},
-                                                  {"max_queued_bytes", usual.max_queued_bytes},
-                                                  {"max_group_bytes", usual.max_group_bytes}};
+    std::map<std::string_view, std::uint64_t> now{
+        {"max_packet_size", MqttOptions().max_packet_size}, {"max_group_bytes", kGroupBytes}};
     const auto raise = [&](std::string_view key, std::string_view option, std::int64_t size,
                            std::string_view note) {
       const Line* line = find_line(broker_.options, option);
@@ -255,27 +256,29 @@ class Translator {
     const std::int64_t bytes =
         given("max_queued_bytes") > 0 ? given("max_queued_bytes") : INT64_MAX;
     const std::int64_t payload = given("message_size_limit") + kBesidePayload;
-    raise("max_queued_bytes", "max_queued_messages", bytes, "Mosquitto does not limit the bytes");
     for (const char* option : {"max_queued_bytes", "max_queued_messages"})
       raise("max_group_bytes", option, bytes, "a shared group has a queue of its own here");
     raise("max_packet_size", "message_size_limit", payload, "room for such a payload");
-    raise("max_queued_bytes", "message_size_limit", payload, "room for such a payload");
-    raise("max_queued_bytes", "max_packet_size", given("max_packet_size"),
-          "room for such a packet");
+  }
+
+  /// Sets the keys whose defaults differ from Mosquitto's, unless a line has set them.
+  void mosquitto_defaults() {
+    constexpr const char* kOrigin = "as in Mosquitto";
+    node_.complete("data_dir", quoted(""), kOrigin);
+    mqtt_.complete("acknowledge_denied", "true", kOrigin);
+    mqtt_.complete("max_queued_messages", "1000", kOrigin);
+    mqtt_.complete("max_queued_bytes", std::to_string(find_option("max_queued_bytes")->for_zero),
+                   kOrigin);
+    mqtt_.complete("max_group_bytes", std::to_string(kGroupBytes), kOrigin);
+    mqtt_.complete("v3_session_expiry_s", "0", kOrigin);
   }
 
   /// Names the limit of Skald that holds although the line allows more; empty if there is none.
   std::string limit_beside(const Line& line) const {
     const auto lacks = [this](std::string_view name) { return !broker_.options.contains(name); };
     const MqttOptions usual;
-    if (line.name == "max_queued_messages" || line.name == "max_queued_bytes") {
-      return "a queue also stops at its share of disk and memory, see `skald ctl usage`" +
-             (lacks("persistent_client_expiration")
-                  ? "; an absent MQTT 3 session ends after " +
-                        std::to_string(usual.v3_session_expiry_s / 86'400) +
-                        " days, see `[mqtt] v3_session_expiry_s`"
-                  : "");
-    }
+    if (line.name == "max_queued_messages" || line.name == "max_queued_bytes")
+      return "a queue also stops at its share of disk and memory, see `skald ctl usage`";
     if (line.name == "message_size_limit" && lacks("max_packet_size"))
       return "`[mqtt] max_packet_size` still limits a packet to " +
              std::to_string(usual.max_packet_size >> 20) + " MiB";
@@ -292,7 +295,10 @@ class Translator {
   }
 
   void persistence(const Line& line) {
-    if (!is_on(&line)) return row(Rule::taken, line.place, shown(line), "", kAsHere);
+    if (!is_on(&line)) {
+      return row(Rule::other, line.place, shown(line),
+                 "[node] data_dir = " + quoted(request_.data_dir), "");
+    }
     const std::string directory = request_.data_dir.empty() ? "/var/lib/skald" : request_.data_dir;
     set(node_, "[node]", "data_dir", quoted(directory), line,
         "retained messages and sessions are imported separately: see `skald import mosquitto.db`");

@@ -36,8 +36,8 @@ Result<Translation> import_text(const std::string& text, const Request& request)
   return translate(*broker, request);
 }
 
-/// Imports `text`, and returns the resulting non-comment lines joined by " | ". Returns the error
-/// if the import fails.
+/// Imports `text`, and returns the resulting non-comment lines joined by " | ", without those for
+/// Mosquitto's defaults. Returns the error if the import fails.
 std::string import_of(const std::string& text, const Request& request = usual_request()) {
   const auto made = import_text(text, request);
   if (!made) return made.error().message;
@@ -45,11 +45,18 @@ std::string import_of(const std::string& text, const Request& request = usual_re
   if (!loaded) return "does not load: " + loaded.error().message + "\n" + made->toml;
   std::istringstream lines(made->toml);
   std::string out;
+  std::string title;  // of a table that has had no key yet
   for (std::string line; std::getline(lines, line);) {
+    if (line.ends_with("# as in Mosquitto")) continue;
     line = line.substr(0, line.find("  #"));
     line.erase(line.find_last_not_of(' ') + 1);
     if (line.empty() || line.starts_with('#')) continue;
-    out.append(out.empty() ? "" : " | ").append(line);
+    if (line.starts_with('[')) {
+      title = line + " | ";
+      continue;
+    }
+    out.append(out.empty() ? "" : " | ").append(title).append(line);
+    title.clear();
   }
   return out;
 }
@@ -301,15 +308,16 @@ BOOST_AUTO_TEST_CASE(limits_keep_their_meaning) {
   };
   BOOST_TEST(rest("max_inflight_messages 0\n") == "allow_anonymous = true | max_inflight = 65535");
   BOOST_TEST(rest("max_inflight_messages 1\n") == "allow_anonymous = true | max_inflight = 20");
-  const std::string all_bytes = "max_queued_bytes = 68719476736 | max_group_bytes = 8589934592";
-  BOOST_TEST(rest("max_queued_bytes 0\n") == "allow_anonymous = true | " + all_bytes);
+  const std::string all_bytes = "max_group_bytes = 8589934592";
+  BOOST_TEST(rest("max_queued_bytes 0\n") ==
+             "allow_anonymous = true | max_queued_bytes = 68719476736 | " + all_bytes);
   BOOST_TEST(rest("max_queued_messages 525600\nmessage_size_limit 1000\n") ==
              "allow_anonymous = true | max_queued_messages = 525600 | " + all_bytes +
                  " | [tenant.default] | MaxUserPayloadBytes = 1000");
   BOOST_TEST(rest("max_queued_messages 9\nmax_queued_bytes 5000\n") ==
              "allow_anonymous = true | max_queued_bytes = 5000 | max_queued_messages = 9");
   BOOST_TEST(rest("max_packet_size 100000000\n") ==
-             "allow_anonymous = true | max_packet_size = 100000000 | max_queued_bytes = 100000000");
+             "allow_anonymous = true | max_packet_size = 100000000");
   BOOST_TEST(rest("persistent_client_expiration 2w\n") ==
              "allow_anonymous = true | v3_session_expiry_s = 1209600");
   BOOST_TEST(rest("sys_interval 0\nlog_type error\nlog_type notice\n") ==
@@ -325,10 +333,9 @@ BOOST_AUTO_TEST_CASE(limits_keep_their_meaning) {
   BOOST_TEST(rest("message_size_limit 20000000\n") ==
              "allow_anonymous = true | max_packet_size = 20131072 | [tenant.default] | "
              "MaxUserPayloadBytes = 20000000");
-  BOOST_TEST(
-      rest("message_size_limit 268435455\n") ==
-      "allow_anonymous = true | max_packet_size = 268435460 | max_queued_bytes = 268566527 | "
-      "[tenant.default] | MaxUserPayloadBytes = 268435455");
+  BOOST_TEST(rest("message_size_limit 268435455\n") ==
+             "allow_anonymous = true | max_packet_size = 268435460 | "
+             "[tenant.default] | MaxUserPayloadBytes = 268435455");
   BOOST_TEST(rest("message_size_limit 20000000\nmax_packet_size 1000\n") ==
              "allow_anonymous = true | max_packet_size = 1000 | [tenant.default] | "
              "MaxUserPayloadBytes = 20000000");
@@ -336,10 +343,25 @@ BOOST_AUTO_TEST_CASE(limits_keep_their_meaning) {
              "m.conf:3: max_queued_messages many: Mosquitto does not understand this value");
 }
 
+BOOST_AUTO_TEST_CASE(without_a_line_the_defaults_of_mosquitto_hold) {
+  for (const char* text : {"", "persistence false\n"}) {
+    const auto made = import_text(text, usual_request());
+    BOOST_REQUIRE(made.ok());
+    const auto loaded = config::load(testing::from_file(made->toml));
+    BOOST_REQUIRE(loaded.ok());
+    const MqttOptions& mqtt = loaded->options.mqtt;
+    BOOST_TEST(loaded->options.node.data_dir == "");
+    BOOST_TEST(mqtt.acknowledge_denied);
+    for (const char* line : {"max_queued_messages = 1000 ", "max_queued_bytes = 68719476736 ",
+                             "max_group_bytes = 268435456 ", "v3_session_expiry_s = 0 "})
+      BOOST_TEST(made->toml.contains(line), line);
+  }
+}
+
 BOOST_AUTO_TEST_CASE(a_limit_that_still_holds_is_named) {
   const std::pair<std::string, const char*> kCases[] = {
       {"max_queued_messages 525600", "share of disk and memory"},
-      {"max_queued_bytes 0", "ends after 60 days"},
+      {"max_queued_bytes 0", "share of disk and memory"},
       {"message_size_limit 0", "`[mqtt] max_packet_size` still limits a packet to 16 MiB"},
       {"memory_limit 0", "queue_memory_bytes"},
       {"max_inflight_bytes 0", "write_buffer_high"},
