@@ -75,8 +75,8 @@ def _names_data_dir(arguments, environment):
         return True
     path = (arguments[arguments.index("--config") + 1] if "--config" in arguments
             else environment.get("SKALD_CONFIG", ""))
-    if not os.path.isfile(path):
-        return False
+    if not os.path.isfile(path):  # a file that only the node can see may name one
+        return bool(path) and not os.path.exists(path)
     with open(path, "rb") as file:
         return b"data_dir" in file.read()
 

@@ -235,9 +235,10 @@ MsgPubPerSec = 5
             broker.user("red/bob", f"c{number}")
         check(time.monotonic() - started > 2, "12 clients at 3 a second")
         slow = broker.user("slow/bob", "s")
-        slow.send(*(publish("t", b"x") for _ in range(50)))
-        slow.expect_end(0x96)
-        broker.wait_for_log("quota exceeded.*more publishes a second than allowed")
+        started = time.monotonic()
+        slow.send(*(publish("t", b"x", 1, number) for number in range(1, 11)))
+        equal([slow.next().reason for _ in range(10)], [0x10] * 10)
+        check(time.monotonic() - started > 0.8, "10 publishes at 5 a second")
 
 
 @OWN

@@ -118,7 +118,7 @@ def test_config_smallest_values_serve():
 def test_port_in_use():
     """A second start does not take half of the clients: it fails, and says why."""
     with Node(1) as broker:
-        code, _, error = run("node", "--port", str(broker.port))
+        code, _, error = run("node", "--memory", "--port", str(broker.port))
         equal(code, 1)
         check(str(broker.port) in error and "in use" in error, error)
 

@@ -64,7 +64,7 @@ def test_listens_on_both_addresses_of_localhost():
                     equal(link.recv(4), b"\x20\x02\0\0", f"anonymous on {address}")
     port, = free_ports(1)  # otherwise another test may have that port at 127.0.0.1
     with socket.create_server(("::1", port), family=socket.AF_INET6):
-        code, _, error = run("node", "--port", str(port))
+        code, _, error = run("node", "--memory", "--port", str(port))
         equal(code, 1, "half of the clients would go elsewhere")
         check("::1" in error and "in use" in error, error)
 
@@ -140,7 +140,7 @@ def test_new_connections_do_not_flood_the_log():
 @OWN
 def test_ends_although_nobody_reads_its_log():
     reader, writer = os.pipe()
-    process = subprocess.Popen([Node.program, "node", "--port", "0"], stderr=writer)
+    process = subprocess.Popen([Node.program, "node", "--memory", "--port", "0"], stderr=writer)
     try:
         text = b""
         while b"listens on 127.0.0.1:" not in text or not text.endswith(b"\n"):

@@ -143,9 +143,9 @@ def test_each_new_sink_gets_the_first_message_after_its_reload():
 def test_check_warns_of_a_missing_secret_and_data_directory():
     table = ("[[sink]]\nname = 's'\nfilter = 's'\nurl = 'http://127.0.0.1:1'\n"
              "headers_file = 'missing'\n")
-    code, _, said = run("node", "--check", "--config", "/dev/stdin", stdin=table)
+    code, _, said = run("node", "--check", "--memory", "--config", "/dev/stdin", stdin=table)
     equal(code, 0, said)
-    check("sink s: missing" in said and "sink s: without [node] data_dir" in said, said)
+    check("sink s: missing" in said and "sink s: with an empty data_dir" in said, said)
 
 
 @OWN

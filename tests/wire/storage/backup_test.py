@@ -208,7 +208,7 @@ def test_refusals():
         check("truncated" in refused(file, copy), "a file that was cut")
         check("not a Skald backup" in refused(os.path.join(data, "NODE"), copy), "another file")
         check(not os.path.exists(copy), "nothing was written")
-        code, _, error = run("node", "--port", "0", "--restore", file)
+        code, _, error = run("node", "--port", "0", "--memory", "--restore", file)
         check(code == 1 and "data directory" in error, "in memory")
         with Node(arguments=("--port", "0", "--data", data)) as broker:
             equal(session(broker, "away").connack.present, 1, "it still has its sessions")
