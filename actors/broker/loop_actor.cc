@@ -237,6 +237,13 @@ EpochNumber LoopActor::ended(NodeId node) const {
   return found == ended_->end() ? EpochNumber{} : found->second;
 }
 
+std::uint64_t LoopActor::advance_time(std::size_t index, NextTime next) {
+  std::atomic<std::uint64_t>& time = node_.last_times[index];
+  for (std::uint64_t last = time;;) {
+    if (const std::uint64_t made = next(last); time.compare_exchange_weak(last, made)) return made;
+  }
+}
+
 void LoopActor::ended_behind(const inbox::Name& name, inbox::Incarnation birth, inbox::Seq seq) {
   node_.stuck.ended(name, birth, seq);
 }

@@ -75,6 +75,8 @@ class LoopActor final : public Pinned, private Loop::Client, private broker::Sha
   std::set<NodeId> members() const override { return node_.author().members; }
   std::uint32_t level() const override { return node_.level; }
   std::uint32_t nodes() const override { return node_.nodes; }
+  std::uint32_t rank() const override { return node_.rank; }
+  std::uint64_t advance_time(std::size_t index, NextTime next) override;
   std::uint64_t delay_us(NodeId node) const override;
   std::uint64_t silent_us(NodeId node) const override;
   EpochNumber ended(NodeId node) const override;

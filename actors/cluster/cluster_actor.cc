@@ -224,7 +224,10 @@ void ClusterActor::carry_out(std::function<void(const Status&)> then) {
   }
   if (ready.margin) node_.margin = *ready.margin;
   if (ready.symptoms) node_.problems->add(std::move(*ready.symptoms));
-  node_.nodes = static_cast<std::uint32_t>(cluster_.peers().connected().size() + 1);
+  const std::set<NodeId>& others = cluster_.peers().connected();
+  node_.nodes = static_cast<std::uint32_t>(others.size() + 1);
+  node_.rank = static_cast<std::uint32_t>(
+      std::distance(others.begin(), others.lower_bound(cluster_.self().node)));
   if (ready.registry_changed) learn_usage();
   if (!ready.news.empty())
     return send(main_, ClusterChanged{std::move(ready.news), std::move(then)});

@@ -55,6 +55,7 @@
 #include "mqtt/operations/admin/operations/backups.h"
 #include "mqtt/operations/admin/operations/overview.h"
 #include "mqtt/setup/rules_in_force.h"
+#include "mqtt/state/queue/envelope.h"
 #include "mqtt/state/retain/state_machine.h"
 
 namespace skald::broker {
@@ -134,6 +135,8 @@ struct NodeState {
   std::uint64_t queue_memory_bytes = 0;  // set before any actor runs
   SharedBudgets budgets;
   StuckTable stuck;
+  /// See broker::Shared::advance_time().
+  std::array<std::atomic<std::uint64_t>, queue::Stamps::kTopics + 1> last_times{};
   LogStats log_stats;
   SharedDiskHealth disk;
   /// Thread-safe. Set before the stores open.
@@ -196,10 +199,11 @@ struct NodeState {
   std::array<std::atomic<std::uint64_t>, 4> rewritten{};
 
   // The voter counts of the ranges that this node leads. Published by the cluster actor, which also
-  // writes the next two members.
+  // writes the next three members.
   Published<std::vector<cluster::RangeVoters>> voters;
   std::atomic<std::int64_t> margin{0};  // further node failures that the cluster can survive
   std::atomic<std::uint32_t> nodes{1};  // connected nodes, including this one
+  std::atomic<std::uint32_t> rank{0};   // see broker::Shared
   /// The cluster's data format version (mqtt/node/stores/range_levels.h). The stores write it.
   std::atomic<std::uint32_t> level{kOldestLevel};
   SharedCounters counters;

@@ -4,6 +4,8 @@
 // which are thread-safe.
 #pragma once
 
+#include <absl/functional/function_ref.h>
+
 #include <algorithm>
 #include <cstdint>
 #include <memory>
@@ -108,6 +110,11 @@ class Shared {
   virtual std::uint32_t level() const { return kOldestLevel; }
   /// The number of connected nodes, including this one.
   virtual std::uint32_t nodes() const { return 1; }
+  /// The number of those whose id is lower than this node's.
+  virtual std::uint32_t rank() const { return 0; }
+  /// Replaces one of the times of queue::Stamps by next(time) in one step, and returns the new one.
+  using NextTime = absl::FunctionRef<std::uint64_t(std::uint64_t)>;
+  virtual std::uint64_t advance_time(std::size_t /*index*/, NextTime next) { return next(0); }
   /// The time since another node was last heard from; ~0 if it is not connected.
   virtual std::uint64_t silent_us(NodeId) const { return ~std::uint64_t{0}; }
   /// LinkState::delay_us of the link to that node; for node 0, the longest of all.

@@ -41,6 +41,15 @@ struct Backfills::Job {
                    ? "this node has lost its cluster; try again"
                    : queue_holder(queue.queue) + " is deleted, or cannot take so large a message"});
   }
+  /// Below level 5, a stream has kept no stamps. Such a message gets the same in every backfill.
+  queue::Stamp stamp_by_place(const stream::Cursor& at) const {
+    constexpr std::uint16_t kNotLive = 0x800;
+    const std::uint64_t of_stream = mqtt::persistent_epoch(query.tenant, page.stream).node.value ^
+                                    Random(stream.layout.birth).next();
+    return {.id_bits = of_stream + at.offset(),
+            .time_us = at.front().info.stamp_ms * 1000 + at.offset() % 1000,
+            .id_prefix = static_cast<std::uint16_t>(kNotLive | at.partition())};
+  }
   void move_on(const Histories::Page& read) {
     page.more = read.more;
     page.next = query.until + "/" + read.next();
@@ -78,7 +87,7 @@ void Backfills::run(const config::SinkOptions& sink, Order order, Done done) {
   when_it_fits(job, &Backfills::read);
 }
 
-/// Streams may reach back differently, and give their copies different ids. So it does not guess.
+/// Streams may reach back differently, so it does not guess.
 Result<const dist::QueueReceiver*> Backfills::choose(const Histories::Query& query) {
   std::set<std::string_view> covering;
   for (const dist::QueueReceiver* one : loop_.dispatch.streams(query.tenant)) {
@@ -192,13 +201,14 @@ bool Backfills::take(Job& job, const stream::Cursor& cursor) {
     return true;
   }
   if (!job.order.dry_run) {
-    const std::uint64_t bytes =
-        job.bytes + message.size_bytes() + job.query.tenant.size() + queue::kEnvelopeBytes;
+    const queue::Stamp stamp = cursor.stamp() ? *cursor.stamp() : job.stamp_by_place(cursor);
+    const std::uint64_t bytes = job.bytes + message.size_bytes() + job.query.tenant.size() +
+                                queue::kEnvelopeBytes + stamp.client_id.size() + stamp.user.size();
     const bool is_full = bytes > std::min(kPageBytes, job.fill.max_bytes / 8) ||
                          (job.order.rate != 0 && page.messages >= job.order.rate / kPagesPerSecond);
     if (is_full && page.messages > 0) return false;
     job.bytes = bytes;
-    add_copy(job, cursor);
+    add_copy(job, message, stamp);
   }
   const std::uint64_t at_ms = message.info.stamp_ms;
   page.first_ms = page.messages++ == 0 ? at_ms : std::min(page.first_ms, at_ms);
@@ -206,24 +216,10 @@ bool Backfills::take(Job& job, const stream::Cursor& cursor) {
   return true;
 }
 
-/// A stream does not know the publisher, so the envelope names none. As with queue::Stamps, the
-/// microseconds count the messages. The partition stands where the id of a live message has its
-/// loop, with a bit that no loop has.
-void Backfills::add_copy(Job& job, const stream::Cursor& cursor) {
-  constexpr std::uint16_t kNoLoop = 0x800;
-  mqtt::PublicationView copy = cursor.front();
+void Backfills::add_copy(Job& job, mqtt::PublicationView copy, const queue::Stamp& stamp) {
   mqtt::PublicationInfo& info = copy.info;
-  const std::uint64_t of_stream =
-      mqtt::persistent_epoch(job.query.tenant, job.page.stream).node.value ^
-      Random(job.stream.layout.birth).next();
-  const queue::Id id(info.stamp_ms, static_cast<std::uint16_t>(kNoLoop | cursor.partition()),
-                     of_stream + cursor.offset());
   std::string properties;
-  queue::put_envelope(properties, {.id = id.text(),
-                                   .time_ms = info.stamp_ms,
-                                   .qos = static_cast<std::uint8_t>(info.qos),
-                                   .retain = info.retain,
-                                   .micros = static_cast<std::uint16_t>(cursor.offset() % 1000)});
+  queue::put_envelope(properties, stamp, info);
   copy.properties = properties.append(copy.properties);
   copy.tenant = job.query.tenant;
   info.stamp_ms = loop_.now_ms;

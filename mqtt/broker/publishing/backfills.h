@@ -2,8 +2,8 @@
 //
 // A part of the loop's broker. One call moves one page, and answers where the next one begins. That
 // text is the only state, so any node can go on. The first call moves nothing: it fixes the range,
-// which never reaches into the future. The id and time of a copy follow from its place in the
-// stream, so they are the same in every backfill.
+// which never reaches into the future. A copy has the id, time and publisher of the live
+// message (queue::Stamp).
 //
 // Live messages come first. A page waits while the queue holds kBacklogBytes, or would get more
 // than half full, or while the tenant has no room.
@@ -73,7 +73,7 @@ class Backfills {
   void when_it_fits(const JobRef& job, void (Backfills::*then)(const JobRef&));
   void read(const JobRef& job);
   bool take(Job& job, const stream::Cursor& cursor);
-  void add_copy(Job& job, const stream::Cursor& cursor);
+  void add_copy(Job& job, mqtt::PublicationView copy, const queue::Stamp& stamp);
   void append(const JobRef& job);
 
   LoopState& loop_;

@@ -95,8 +95,8 @@ struct Publish {
   std::size_t author_bytes() const { return author.client_id.size() + author.user.size(); }
   /// The size of its copy in a queue of this kind.
   std::size_t bytes_in(queue::Kind kind) const {
-    return publication.size_bytes() +
-           (queue::has_envelopes(kind) ? queue::kEnvelopeBytes + author_bytes() : 0);
+    return publication.size_bytes() + (kind == queue::Kind::group ? 0 : author_bytes()) +
+           (queue::has_envelopes(kind) ? queue::kEnvelopeBytes : 0);
   }
   /// Copies all that it points to, so that it can wait.
   void keep() {

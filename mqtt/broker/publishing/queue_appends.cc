@@ -212,6 +212,7 @@ void QueueAppends::send(const Outgoing& outgoing) {
   if (queues.size() > 1 && !admits_copies(outgoing, queues)) return queues.clear();
   const mqtt::PublicationView& publication = publish.publication;
   std::size_t added = 0;
+  stamp_.reset();
   for (const dist::QueueReceiver* queue : queues) {
     if (publication.info.qos != codec::QoS::at_most_once ||
         (publish.grant.kind != Grant::Kind::too_fast &&
@@ -300,6 +301,8 @@ void QueueAppends::add_copy(Pipeline& pipeline, Publish& publish) {
     kept.topic = all.topic;
     kept.properties = all.properties;
     kept.payload = all.payload;
+    if (allows(loop_.node.shared.level(), Feature::stream_stamps))
+      queue::put_stamp(kept, properties_, stamp_of(publish));
     return queue::add_message(pipeline.append, kept);
   }
   const bool is_delayed = pipeline.kind == queue::Kind::delayed;
@@ -310,8 +313,11 @@ void QueueAppends::add_copy(Pipeline& pipeline, Publish& publish) {
     publish.publication.info.marks = queue::kMarksUnknown;
     return;
   }
-  mqtt::PublicationView copy = with_envelope(publish, pipeline.stamps);
+  mqtt::PublicationView copy = publish.publication;
   mqtt::PublicationInfo& info = copy.info;
+  properties_.clear();
+  queue::put_envelope(properties_, stamp_of(publish), info);
+  copy.properties = properties_.append(copy.properties);
   info.marks = marks;
   if (is_delayed) info.retain = info.retains_later;
   if (!is_delayed)
@@ -336,29 +342,36 @@ void QueueAppends::add_copy(Pipeline& pipeline, Publish& publish) {
   head.most = author.most_delayed;
 }
 
-/// Copies the publication, adding an envelope with its id, time and publisher.
-mqtt::PublicationView QueueAppends::with_envelope(const Publish& publish, queue::Stamps& stamps) {
+const queue::Stamp& QueueAppends::stamp_of(const Publish& publish) {
+  using queue::Stamps;
+  if (stamp_) return *stamp_;
+  // Ids are public. A sum of two hashes hides the counter, which would tell a reader how much others
+  // publish, and the node's seed, which hash tables use, too.
+  const auto hide = [](std::uint64_t secret) {
+    return Random(secret).next() + Random(~secret).next();
+  };
   if (last_id_ == 0) {
-    // Choose a random first message id. It is the sum of two hashes, so that the node's seed cannot
-    // be recovered from the ids, which are public. The seed must stay secret, because hash tables
-    // use it, too.
-    const std::uint64_t seed = loop_.node.seed;
-    last_id_ =
-        Random(seed + loop_.now_ms).next() + Random(~seed ^ loop_.node.epoch.number.value).next();
+    last_id_ = loop_.node.seed;
+    for (const std::uint64_t part : {loop_.now_ms, loop_.node.epoch.node.value,
+                                     loop_.node.epoch.number.value, std::uint64_t{loop_.index}})
+      last_id_ = hide(last_id_ + part);
   }
-  mqtt::PublicationView copy = publish.publication;
-  const WallTime wall = loop_.node.shared.wall_time();
-  const queue::Id id(wall.of(loop_.now_ms), loop_.index, ++last_id_);
-  const std::uint64_t time_us = stamps.next_us(copy.info.stamp_ms, Random(last_id_).next());
-  queue::Envelope envelope{id.text(), wall.of(time_us / 1000),
-                           static_cast<std::uint8_t>(copy.info.qos), copy.info.retain};
-  envelope.micros = static_cast<std::uint16_t>(time_us % 1000);
-  envelope.client_id = publish.author.client_id;
-  envelope.user = publish.author.user;
-  properties_.clear();
-  queue::put_envelope(properties_, envelope);
-  copy.properties = properties_.append(copy.properties);
-  return copy;
+  Shared& shared = loop_.node.shared;
+  const Stamps stamps{shared.rank(), shared.nodes()};
+  const mqtt::PublicationView& message = publish.publication;
+  const std::uint64_t time_us = shared.advance_time(Stamps::kTopics, [&](std::uint64_t last_us) {
+    return stamps.next_us(last_us, message.info.stamp_ms, loop_.now_ms);
+  });
+  const std::uint64_t time_ms = time_us / 1000;
+  std::uint64_t own_ms = time_ms;
+  if (allows(shared.level(), Feature::stream_stamps)) {
+    own_ms = shared.advance_time(
+        mqtt::persistent_epoch(message.tenant, message.topic).node.value % Stamps::kTopics,
+        [time_ms](std::uint64_t last_ms) { return Stamps::next_ms(last_ms, time_ms); });
+  }
+  return stamp_.emplace(hide(++last_id_), shared.wall_time().of(time_ms) * 1000 + time_us % 1000,
+                        static_cast<std::uint16_t>(own_ms - time_ms), publish.author.client_id,
+                        publish.author.user);
 }
 
 void QueueAppends::count_on_way(Pipeline& pipeline, std::size_t bytes,

@@ -14,6 +14,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -65,7 +66,6 @@ class QueueAppends final : public ReceiverKind {
     tenant::Pool::Holder* memory = nullptr;
     bool is_in_line = false;  // its calls go through AppendLines, until all are answered
     bool is_declared = false;
-    queue::Stamps stamps;
     // From the last answer:
     bool refuses = false;
     std::optional<queue::Fill> fill;
@@ -136,7 +136,7 @@ class QueueAppends final : public ReceiverKind {
   std::uint64_t own_part(std::uint64_t room) const;
   void add(Pipeline& pipeline, const Outgoing& outgoing, std::size_t earlier);
   void add_copy(Pipeline& pipeline, Publish& publish);
-  mqtt::PublicationView with_envelope(const Publish& publish, queue::Stamps& stamps);
+  const queue::Stamp& stamp_of(const Publish& publish);
   void count_on_way(Pipeline& pipeline, std::size_t bytes, session::Session* publisher);
   bool admits_copies(const Outgoing& outgoing, std::span<const dist::QueueReceiver* const> queues);
   void count_drop(const Pipeline& pipeline, codec::QoS qos, std::string_view why);
@@ -164,9 +164,10 @@ class QueueAppends final : public ReceiverKind {
   std::vector<Pipeline*> behind_;              // queues that publishers are waiting for
   std::map<std::uint64_t, Block> blocks_;      // the Appends in flight, oldest first
   std::uint64_t last_block_ = 0;
-  std::uint64_t given_up_ = 0;  // the key in blocks_ of the newest block that has timed out
-  std::uint64_t last_id_ = 0;   // the counter in the last message id made for a sink (queue::Id)
-  std::string properties_;      // holds the properties of the copy that with_envelope() returns
+  std::uint64_t given_up_ = 0;         // the key in blocks_ of the newest block that has timed out
+  std::uint64_t last_id_ = 0;          // a secret counter, of which the ids of messages are hashes
+  std::optional<queue::Stamp> stamp_;  // of the publish in send(), once a copy has needed it
+  std::string properties_;             // holds the properties of a copy with its stamp or envelope
 };
 
 }  // namespace skald::broker

@@ -136,6 +136,7 @@ bool Histories::fill(Open& open) {
     std::vector<Row>& rows = open.page.rows;
     if (rows.size() == open.limit || (open.bytes > kPageBytes && !rows.empty())) return true;
     rows.push_back({cursor->partition(), cursor->offset(), message.share()});
+    if (cursor->stamp()) rows.back().id = cursor->stamp()->id().text();
     cursor->pop();
   }
   return false;

@@ -46,6 +46,7 @@ class Histories {
     std::uint32_t partition = 0;
     stream::Offset offset = 0;
     mqtt::PublicationRef message;  ///< see stream::Block
+    std::string id{};              ///< empty if it was stored below level 5
   };
   struct Page {
     std::string stream{};

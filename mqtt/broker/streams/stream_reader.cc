@@ -95,6 +95,8 @@ bool StreamReader::send_one(session::WireForms& forms, stream::Cursor& cursor) {
       put_number(properties_, "ts", message.info.stamp_ms * 1000);
       put_number(properties_, "partition", cursor.partition());
       put_number(properties_, "offset", cursor.offset());
+      if (cursor.stamp())
+        queue::put_user_property(properties_, "skald-id", cursor.stamp()->id().text());
       message.properties = properties_;
     }
     forms.reset(message, loop_.now_ms);

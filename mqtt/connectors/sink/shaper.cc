@@ -29,7 +29,8 @@ bool is_column_name(std::string_view name) {
   return !name.empty() && name.find_first_of("()'\"<>=*+|!") == name.npos && !read_number(name);
 }
 
-/// Digits below the microsecond, which keep the messages of different loops apart.
+/// Digits below the microsecond. The messages of earlier releases need them to stay apart, and to
+/// meet their own points in a retry or a backfill.
 std::uint64_t nanos_of(std::string_view id) {
   std::uint64_t bits = 0;
   if (id.size() == queue::Id::kSize) std::from_chars(id.end() - 8, id.end(), bits, 16);
@@ -119,6 +120,9 @@ std::optional<SparkplugTopic> Shaper::sparkplug_topic(const Row& message) const 
 Status Shaper::shape(Message& message, const MetricNames* birth) {
   lacked_birth_ = false;
   bad_metrics_ = 0;
+  if (options_.type == SinkType::kafka ||
+      (options_.type == SinkType::http && options_.time_format == config::SinkTimeFormat::ms))
+    message.time_ms += message.later_ms;
   const std::optional<SparkplugTopic> source = sparkplug_topic(message);
   if (!select_ && !line_ && !source && options_.type != SinkType::mqtt) return {};
   message.rows.emplace();

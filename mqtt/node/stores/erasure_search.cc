@@ -149,12 +149,10 @@ class ErasureSearch {
     if (partition == nullptr || question_.what == For::blocks) return awaits_removal();
     if (!question_.problems_of.empty() && partition->stream() != stream::kJournalEvents)
       return behind(prefix_);
-    // Only presence events and problems name their client.
-    const bool has_authors = config::names_presence(partition->declaration().settings.filter) ||
-                             !question_.problems_of.empty();
-    if (match_.filters().empty() && !has_authors)
-      cannot_search("the stream " + partition->stream());
-    const std::uint64_t next = has_authors ? number_ : next_block(*partition);
+    // The index knows only topics.
+    const bool reads_all = !question_.target.clients.empty() || !question_.target.user.empty() ||
+                           !question_.problems_of.empty();
+    const std::uint64_t next = reads_all ? number_ : next_block(*partition);
     if (next != number_) return stream::record_key(prefix_, stream::Tag::block, next);
     search_block(*partition);
     return {};
@@ -185,6 +183,15 @@ class ErasureSearch {
     if (match_.has(message)) return true;
     if (match_.cannot_judge(message)) cannot_search(ErasureMatch::kUnjudged);
     return false;
+  }
+
+  /// Without a stamp, only a presence event names its client.
+  bool matches_in(const stream::Partition& partition, mqtt::PublicationView message) {
+    if (queue::is_placeholder(message)) return false;
+    const std::optional<queue::Stamp> stamp = queue::take_stamp(message);
+    if (!stamp && match_.filters().empty() && !config::names_presence(message.topic))
+      cannot_search("the stream " + partition.stream());
+    return (stamp && match_.has_client(stamp->client_id, stamp->user)) || matches(message);
   }
 
   std::string_view value() {
@@ -262,14 +269,15 @@ class ErasureSearch {
 
   // -- blocks
 
-  /// Makes placeholders of the matches, and returns their offsets.
-  std::vector<queue::Offset> blank_matches(std::string& messages, queue::Offset offset) {
+  /// Makes placeholders of the matches, and returns their offsets. A queue has no `partition`.
+  std::vector<queue::Offset> blank_matches(std::string& messages, queue::Offset offset,
+                                           const stream::Partition* partition = nullptr) {
     std::vector<queue::Offset> found;
     mqtt::PublicationView message;
     for (Reader in(messages); !in.rest().empty() && mqtt::read_publication(in, message); ++offset) {
       if (!question_.problems_of.empty()) {
         if (mask_names(messages, message.payload)) found.push_back(offset);
-      } else if (matches(message)) {
+      } else if (partition != nullptr ? matches_in(*partition, message) : matches(message)) {
         queue::make_placeholder(messages, message);
         found.push_back(offset);
       }
@@ -329,7 +337,7 @@ class ErasureSearch {
     std::string messages(block.messages);
     cost_bytes_ += buffer.size();
     read_bytes += buffer.size();
-    const std::size_t count = blank_matches(messages, block.first).size();
+    const std::size_t count = blank_matches(messages, block.first, &partition).size();
     if (count == 0) return;
     answer.stream_messages += count;
     block.messages = messages;

@@ -29,6 +29,7 @@ void Cursor::pop() {
   Reader reader(std::string_view(buffer_).substr(front_at_ = at_));
   offset_ = reader.varint();
   if (mqtt::read_publication(reader, front_)) {
+    stamp_ = queue::take_stamp(front_);
     at_ = buffer_.size() - reader.rest().size();
     return;
   }

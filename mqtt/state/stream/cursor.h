@@ -4,9 +4,11 @@
 // A pure value, owned by a Scan. It has at most one Fetch open.
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "mqtt/protocol/publication.h"
+#include "mqtt/state/queue/envelope.h"
 #include "mqtt/state/stream/types.h"
 
 namespace skald::stream {
@@ -45,6 +47,8 @@ class Cursor {
   /// The next message and its offset, valid until the next change. Requires: !empty().
   const mqtt::PublicationView& front() const { return front_; }
   Offset offset() const { return offset_; }
+  /// Its stamp, which front() is without. A client may see only the id.
+  const std::optional<queue::Stamp>& stamp() const { return stamp_; }
   /// The bound of a window that goes on with the next message.
   Offset position() const;
 
@@ -66,6 +70,7 @@ class Cursor {
   std::size_t at_ = 0;        // where it ends
   Offset offset_ = 0;
   mqtt::PublicationView front_;
+  std::optional<queue::Stamp> stamp_;
 };
 
 }  // namespace skald::stream

@@ -99,7 +99,8 @@ struct Tail {
   void fields(auto& f) { f(open, entries); }
 };
 
-/// The messages of one Append. Their `stamp_ms` is wall time, and they name no tenant or publisher.
+/// The messages of one Append. Their `stamp_ms` is wall time, and they name no tenant. Their
+/// publisher is only in their queue::Stamp, which they lack below level 5.
 struct Block {
   Offset first = 0;
   std::uint32_t count = 0;

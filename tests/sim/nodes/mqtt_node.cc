@@ -177,6 +177,7 @@ void MqttNode::crash() {
   receivers_.reset();
   in_memory_sessions_.reset();
   stuck_ = {};
+  last_times_.clear();
   stories_.clear();
   retained_.reset();
 }

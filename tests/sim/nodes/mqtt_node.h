@@ -394,6 +394,13 @@ class MqttNode final : private broker::Shared {
   std::uint32_t nodes() const override {
     return static_cast<std::uint32_t>(cluster_.in_use().size());
   }
+  std::uint32_t rank() const override {
+    const auto is_lower = [this](const MqttNode* one) { return one->id_ < id_; };
+    return static_cast<std::uint32_t>(std::ranges::count_if(cluster_.in_use(), is_lower));
+  }
+  std::uint64_t advance_time(std::size_t index, NextTime next) override {
+    return last_times_[index] = next(last_times_[index]);
+  }
   std::uint64_t delay_us(NodeId node) const override {
     return cluster_.links.link(machine(), static_cast<Machine>(node.value)).delay_us;
   }
@@ -518,6 +525,7 @@ class MqttNode final : private broker::Shared {
   std::unique_ptr<dispatch::NodeReceivers> receivers_;
   std::unique_ptr<inbox::InMemorySessions> in_memory_sessions_;
   session::StuckMessages stuck_;
+  std::map<std::size_t, std::uint64_t> last_times_;
   std::uint64_t hash_seed_ = 0;
   std::map<NodeId, EpochNumber> ended_;
   auth::DirectoryRef users_;

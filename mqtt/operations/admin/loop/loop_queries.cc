@@ -518,8 +518,10 @@ void LoopQueries::read_history(const ShowHistory& question, std::function<void(A
       [done, format = question.format](const Result<broker::Histories::Page>& page) {
         if (!page) return done(Refused{page.error().message});
         History found{page->stream, {}, page->more, page->next(), format};
-        for (const broker::Histories::Row& row : page->rows)
+        for (const broker::Histories::Row& row : page->rows) {
           found.messages.push_back(past_message(*row.message, row.partition, row.offset));
+          found.messages.back().id = row.id;
+        }
         done(std::move(found));
       });
 }

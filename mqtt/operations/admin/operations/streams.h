@@ -158,8 +158,9 @@ struct PastMessage {
   std::string response_topic{};    ///< its Response Topic; empty: none
   std::string correlation_data{};  ///< its Correlation Data, always in Base64
   std::vector<UserProperty> user_properties{};  ///< its User Properties, in order
+  std::string id{};  ///< the id that sinks get, too; empty if it was stored below level 5
   SKALD_RECORD(time, received_ms, topic, payload, encoding, bytes, qos, retain, partition, offset,
-               content_type, payload_is_utf8, response_topic, correlation_data, user_properties)
+               content_type, payload_is_utf8, response_topic, correlation_data, user_properties, id)
 };
 
 /// Requires: `message` comes from a stream.

@@ -332,14 +332,14 @@ BOOST_AUTO_TEST_CASE(the_rows_of_a_burst_have_distinct_ids_and_times_also_in_a_r
       .select = "SELECT messages.id, time, value FROM messages, json_each(payload)",
       .type = SinkType::postgresql};
   Result<Shaper> shaper = Shaper::make(options);
-  queue::Stamps stamps;
+  const queue::Stamps stamps;
   std::set<std::string> ids;
   std::set<std::uint64_t> times;
   std::uint64_t last_us = 0;
   for (std::uint64_t n = 0; n < 900; ++n) {
     const queue::Id id(kTimeMs, 0, n);
     Row row{{id.text()}, "t", "[1,2,3]"};
-    row.set_time_us(stamps.next_us(kTimeMs + n / 300, 950));
+    row.set_time_us(stamps.next_us(last_us, kTimeMs + n / 300, kTimeMs + n / 300));
     BOOST_TEST(std::exchange(last_us, row.time_us()) < row.time_us());
     for (int tries = 0; tries < 2; ++tries) {
       Message message(row);
@@ -354,7 +354,45 @@ BOOST_AUTO_TEST_CASE(the_rows_of_a_burst_have_distinct_ids_and_times_also_in_a_r
   BOOST_TEST(ids.size() == 2700U);
   BOOST_TEST(times.size() == 2700U);
   BOOST_TEST(last_us / 1000 <= kTimeMs + 3);
-  BOOST_TEST(stamps.next_us(kTimeMs - 5000, 0) / 1000 == kTimeMs - 5000);
+}
+
+BOOST_AUTO_TEST_CASE(the_bursts_of_several_nodes_get_distinct_times_up_to_a_second_ahead) {
+  for (const std::uint64_t nodes : {1U, 3U, 7U, 50U}) {
+    std::set<std::uint64_t> times;
+    for (std::uint64_t rank = 0; rank < nodes; ++rank) {
+      const queue::Stamps stamps{rank, nodes};
+      std::uint64_t last_us = 0;
+      // Some of the messages have waited.
+      for (std::uint64_t n = 0; n < 2000; ++n)
+        times.insert(last_us = stamps.next_us(last_us, kTimeMs - n % 3 * 5000, kTimeMs));
+    }
+    BOOST_TEST(times.size() == 2000 * nodes);
+    BOOST_TEST(*times.rbegin() / 1000 <= kTimeMs + 2 * nodes + 1);
+  }
+  const std::uint64_t most_ms = kTimeMs + queue::Stamps::kAheadMaxMs;
+  BOOST_TEST(queue::Stamps{}.next_us(most_ms * 1000 + 999, kTimeMs, kTimeMs) / 1000 == most_ms);
+  BOOST_TEST(queue::Stamps::next_ms(kTimeMs - 9, kTimeMs) == kTimeMs);
+  BOOST_TEST(queue::Stamps::next_ms(kTimeMs + 9, kTimeMs) == kTimeMs + 10);
+  BOOST_TEST(queue::Stamps::next_ms(most_ms, kTimeMs) == most_ms);
+}
+
+BOOST_AUTO_TEST_CASE(only_targets_that_take_milliseconds_get_the_later_one) {
+  std::string stored;
+  queue::put_envelope(stored, queue::Stamp{1, kTimeMs * 1000 + 7, 12}, {});
+  const auto shift_us = [&stored](const SinkOptions& options) {
+    Row row{{}, "t", "1"};
+    std::string_view properties = stored;
+    BOOST_REQUIRE(queue::take_envelope(properties, row));
+    Message message(row);
+    BOOST_REQUIRE(Shaper::make(options)->shape(message).ok());
+    return rows_of({&message}).at(0)->time_us() - kTimeMs * 1000;
+  };
+  BOOST_TEST(shift_us({.type = SinkType::http}) == 12'007U);
+  BOOST_TEST(shift_us({.type = SinkType::kafka}) == 12'007U);
+  BOOST_TEST(shift_us({.type = SinkType::http, .time_format = config::SinkTimeFormat::rfc3339}) ==
+             7U);
+  BOOST_TEST(shift_us({.type = SinkType::postgresql}) == 7U);
+  BOOST_TEST(shift_us({.type = SinkType::influxdb}) == 7U);
 }
 
 BOOST_AUTO_TEST_CASE(a_row_that_cannot_be_published_makes_a_dead_letter) {
