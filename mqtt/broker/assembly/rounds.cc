@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "config/base/release.h"
 #include "mqtt/broker/loop/guards.h"
 
 namespace skald::broker {
@@ -39,6 +40,7 @@ void Rounds::tick(std::uint64_t now_us) {
   // Never skip twice in a row, because a loop that is always late must still run its timers.
   stood_still_ = late && !stood_still_;
   if (stood_still_) return;
+  loop_.workspace.closes_when_full = allows(loop_.node.shared.level(), Feature::closes_for_loss);
   loop_.dispatch.tick(loop_.now_ms);
   tick_lease();
   parts_.connections.advance_wheel();

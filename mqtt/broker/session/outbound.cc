@@ -62,8 +62,19 @@ inline bool Session::is_within_share(const mqtt::PublicationView& publication,
 }
 
 Session::Outcome Session::drop_for_room(const mqtt::PublicationView& publication, QoS qos) {
-  lose(qos == QoS::at_most_once ? kQos0Slow : kNoShare, publication);
-  if (qos != QoS::at_most_once) workspace_->most_affected.add(tenant_, client_id_);
+  if (qos != QoS::at_most_once) return overflow(kNoShare, publication, false);
+  lose(kQos0Slow, publication);
+  return Outcome::dropped;
+}
+
+/// Drops a message of QoS 1 or 2. A client must not miss it unawares, so the session ends, unless
+/// an operator has asked for the drop by a limit.
+Session::Outcome Session::overflow(const Loss& why, const mqtt::PublicationView& publication,
+                                   bool is_asked_for) {
+  lose(why, publication);
+  workspace_->most_affected.add(tenant_, client_id_);
+  if (!is_asked_for && workspace_->closes_when_full)
+    close(codec::ReasonCode::quota_exceeded, End::quota, why.words);
   return Outcome::dropped;
 }
 
@@ -312,12 +323,11 @@ Session::Outcome Session::enqueue(WireForms& forms, const Delivery& delivery, Qo
   const std::size_t bytes = publication.size_bytes() + sizeof(SendQueue::Message) +
                             delivery.subscription_ids.size_bytes();
   const SendQueue::Size& with_id = queue.size(false);
-  if (qos != QoS::at_most_once && !delivery.owed &&
-      ((slow_ && with_id.messages >= limits.max_queued_messages) ||
-       with_id.bytes + bytes > limits.max_queued_bytes)) {
-    lose(kQueueFull, publication);
-    workspace_->most_affected.add(tenant_, client_id_);
-    return Outcome::dropped;
+  if (qos != QoS::at_most_once && !delivery.owed) {
+    if (slow_ && with_id.messages >= limits.max_queued_messages)
+      return overflow(kQueueFull, publication, true);
+    if (with_id.bytes + bytes > limits.max_queued_bytes)
+      return overflow(kQueueFull, publication, limits.caps_bytes);
   }
   queue.push(
       {.publication = publication.share(),

@@ -670,6 +670,7 @@ class Session {
   bool is_within_share(const mqtt::PublicationView& publication, const Delivery& delivery,
                        codec::QoS qos);
   Outcome drop_for_room(const mqtt::PublicationView& publication, codec::QoS qos);
+  Outcome overflow(const Loss& why, const mqtt::PublicationView& publication, bool is_asked_for);
   void recount_output();
   Outcome enqueue(WireForms& forms, const Delivery& delivery, codec::QoS qos);
   void report_ack(const Claim& claim, codec::ReasonCode reason);

@@ -96,6 +96,7 @@ struct Workspace {
   std::string_view ack_words;               // the Reason String, while `claim_acks` is called
   ClaimAcks* claim_acks = nullptr;          // set before a claim is sent
   trace::Tracer* tracer = nullptr;          // null: nobody traces anything on this loop
+  bool closes_when_full = false;            // the level allows Feature::closes_for_loss
   BufferPool pool;
   Counters counters;           // used by sessions until they call use_counters()
   MostAffected most_affected;  // the receiver hit hardest by full queues since the last report

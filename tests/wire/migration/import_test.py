@@ -80,7 +80,7 @@ def test_a_bridge_keeps_as_many_large_readings_as_mosquitto_did():
                    "max_queued_messages 525600\n"
                    f"connection far\naddress 127.0.0.1:{site.ports[1]}\ntopic readings out 1\n")
         code, table = site.convert()
-        check(code == 0 and "max_queued_bytes" in table and "share of disk" in table, table)
+        check(code == 0 and "max_group_bytes" in table and "share of disk" in table, table)
         with Moved(site):
             sender = client(site.ports[0])
             until(lambda: sender.ask(publish("readings", "", 1, 1)).reason == 0, "it collects")

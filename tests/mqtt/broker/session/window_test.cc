@@ -78,6 +78,21 @@ BOOST_AUTO_TEST_CASE(window_and_queue) {
   }
 }
 
+BOOST_AUTO_TEST_CASE(a_full_queue_ends_the_session_unless_its_limit_is_set) {
+  for (const bool is_set : {false, true}) {
+    Workspace workspace;
+    workspace.closes_when_full = true;
+    workspace.limits.max_inflight = 1;
+    workspace.limits.max_queued_bytes = 1024;
+    workspace.limits.caps_bytes = is_set;
+    Peer peer(workspace, Version::v5);
+    peer.connect();
+    for (std::uint64_t i = 1; i <= 100; ++i) peer.deliver(numbered(i), {.granted = kQoS1});
+    BOOST_TEST((peer.session.end() == (is_set ? End::none : End::quota)));
+    BOOST_TEST((workspace.counters.dropped[mqtt::Drop::queue_full] > 1) == is_set);
+  }
+}
+
 BOOST_AUTO_TEST_CASE(queue_limits) {
   Workspace workspace;
   workspace.limits.max_inflight = 1;
