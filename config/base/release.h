@@ -33,6 +33,7 @@ enum class Feature : std::uint8_t {
   late_disconnect,  ///< a second Detach decides about the will of a drained client
   resend_missed,    ///< a repeated command reaches the clients that were never sent it
   role_limits,
+  sliced_end,     ///< Ticks erase the messages of an ended session, if they are many
   stream_pool,    ///< the partitions of a stream share its max_bytes
   stream_stamps,  ///< a stream keeps ids, times and publishers; sinks get distinct milliseconds
   stream_skew,    ///< a chunk records how the wall clock differed from node time
@@ -67,6 +68,7 @@ constexpr FeatureRule rule_of(Feature feature) {
       return {4, "--until-end needs level 4; see `skald ctl level`"};
     case Feature::closes_for_loss:
     case Feature::kept_backlogs:
+    case Feature::sliced_end:
       return {5};
     case Feature::stream_pool:
     case Feature::stream_stamps:

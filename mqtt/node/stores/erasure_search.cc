@@ -79,6 +79,9 @@ class ErasureSearch {
   }
 
   std::string visit(inbox::Tag tag) {
+    if (tag == inbox::Tag::message && question_.what != For::sessions &&
+        number_ <= machine_.last_of_remains(inbox::name_hash(name_), prefix_))
+      return await_remains();
     if (question_.what != For::messages) {
       if (question_.what == For::sessions && tag == inbox::Tag::session) search_session();
       return tag < inbox::Tag::message ? "" : behind(prefix_);
@@ -162,6 +165,16 @@ class ErasureSearch {
   std::string awaits_removal() {
     ++answer.hits;
     return behind(prefix_);
+  }
+
+  /// For a message of an ended session. The step ends with a Tick, which erases such messages. So
+  /// the search follows their erasure, instead of using up its rounds.
+  std::string await_remains() {
+    ++answer.hits;
+    if (question_.dry_run) return {};
+    command.operations.emplace_back(inbox::Tick{});
+    cost_bytes_ = kStepBytes;
+    return {};
   }
 
   std::string spare(const std::string& what) {

@@ -77,6 +77,8 @@ void StateMachine::run(Work& work, const Attach& attach) {
     if (attach.expiry_s > 0) {
       found.session->inbox = std::make_unique<Inbox>(usage);
       found.session->inbox->mount = attach.mount;
+      found.session->inbox->last = found.session->inbox->floor =
+          last_of_remains(found.hash, found.key);
       ++usage->persistent;
     }
   }
@@ -137,8 +139,8 @@ void StateMachine::leave_behind(Work& work, Session& session, const Attach& atta
     lost_.push_back({attach.name, session.expiry_s, session.inbox->traffic().messages.size(),
                      std::string(session.user()), attach.user});
   }
-  // Assume that all queued messages were sent, because the earlier connection can no longer report
-  // which ones were.
+  // Assume that all queued messages were sent, as far as the mark allows, because the earlier
+  // connection can no longer report which ones were.
   if (resumes) return was_online ? count_as_sent(work, session, session.inbox->last) : void();
   if (was_online && session.inbox != nullptr) session.inbox->sent_up_to = session.inbox->last;
   end_session(work, session, is_replaced ? mqtt::Drop::session_replaced : mqtt::Drop::ended);
@@ -159,6 +161,12 @@ void StateMachine::take(Work& work, Session& session, const Attach& attach, bool
     if (inbox->traffic().messages.empty() || inbox->idle.since_min == 0)
       note_progress(work, *inbox);
   }
+  std::string mark;
+  if (Inbox* inbox = session.inbox.get(); inbox != nullptr && attach.reach != 0) {
+    mark = raise_mark(work, session, attach.reach);
+  } else if (inbox != nullptr && inbox->mark) {  // its node has not heard of level 5 yet
+    count_as_sent(work, session, std::exchange(inbox->sent_up_to, *std::exchange(inbox->mark, {})));
+  }
   table_.set_owner(session, attach.owner);
   if (resumes) hide_expired(work, session);
   ++usage_of(attach.name.tenant)->online;
@@ -175,7 +183,8 @@ void StateMachine::take(Work& work, Session& session, const Attach& attach, bool
                                         .incarnation = session.incarnation,
                                         .birth = session.birth,
                                         .previous = previous,
-                                        .unsettled = unsettled_.contains(session.key())});
+                                        .unsettled = unsettled_.contains(session.key()),
+                                        .answer = std::move(mark)});
 }
 
 void StateMachine::run(Work& work, const SetQuota& set) {

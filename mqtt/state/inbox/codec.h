@@ -30,5 +30,6 @@ skald::Result<Cleaned> decode_cleaned(std::string_view bytes);
 
 /// For the record of a Receipt, and for a ReceiptAnswer.
 inline constexpr Format kReceiptFormat{1, "receipt"};
+inline constexpr Format kMarkFormat{1, "mark"};
 
 }  // namespace skald::inbox

@@ -100,6 +100,10 @@ std::size_t StateMachine::end_inbox(Work& work, Session& session, mqtt::Drop rea
     work.erase(subscription_key(prefix, filter));
     routes.push_back({.filter = std::string(filter), .incarnation = one.incarnation});
   });
+  drops_.add(inbox.usage.tenant(), reason, inbox.traffic().messages.size());
+  if (work.applied.writes.size() + inbox.traffic().messages.size() > kBulkWrites &&
+      allows(work.context.level, Feature::sliced_end))
+    leave_remains(work, session);
   for (const auto& [seq, queued] : inbox.traffic().messages) {
     settle_receipt(work, session, seq, Receipt::Outcome::session_ended);
     erase_message(work, session, seq, queued);
@@ -126,7 +130,6 @@ std::size_t StateMachine::end_inbox(Work& work, Session& session, mqtt::Drop rea
     add_intent(work, prefix, id,
                RemoveRoutes{id, name_of(prefix), std::move(routes), may_be_added});
   }
-  drops_.add(inbox.usage.tenant(), reason, inbox.traffic().messages.size());
   uncount_inbox(session);
   table_.set_deadlines(session, session.will_due_us, 0);
   if (inbox.traffic().expiring) table_.set_sweep(session, 0);
@@ -152,6 +155,7 @@ void StateMachine::run(Work& work, const Tick& tick) {
   std::size_t left = std::clamp<std::size_t>(tick.limit, 1, kMaxTick);
   // Small steps, because all ranges of a store may sweep at once, and do so without a pause.
   sweep_messages(work, (left + 3) / 4);
+  erase_remains(work, left);
   left -= std::min(left, sweep_ended_epochs(work, left));
   while (left > 0 && has_numbers(work) && outbox_.size() < kMaxOutbox) {
     Session* session = table_.first_due(work.context.stamp_us);

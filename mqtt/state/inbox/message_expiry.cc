@@ -1,8 +1,8 @@
 // Removes expired messages from the queues of sessions [MQTT-3.3.2-5].
 //
 // A message that may have been sent stays, because the client may hold its packet id. So the range
-// drops only messages above Inbox::sent_up_to, and only in two cases:
-// * The session is offline.
+// drops only messages above Inbox::expires_above(), and only in these cases:
+// * The session is offline, or its connection obeys a Mark.
 // * The message is *hidden*: it had expired when the current connection attached. page() omits it,
 //   so the connection neither reads nor sends it, and the Attach need not erase it.
 //
@@ -11,19 +11,20 @@
 #include <memory>
 #include <utility>
 
+#include "mqtt/state/inbox/codec.h"
 #include "mqtt/state/inbox/guards.h"
 #include "mqtt/state/inbox/state_machine.h"
 
 namespace skald::inbox {
 
 bool StateMachine::is_hidden(const Session& session, Seq seq, mqtt::TimeMs expiry_ms) {
-  return session.hides_expired && seq > session.inbox->sent_up_to && expiry_ms != 0 &&
+  return session.hides_expired && seq > session.inbox->expires_above() && expiry_ms != 0 &&
          expiry_ms <= (session.incarnation >> kIncarnationBits) / 1000;
 }
 
 /// Requires: `expiry_ms` is not 0.
 void StateMachine::index_expiry(Session& session, Seq seq, mqtt::TimeMs expiry_ms) {
-  if (seq <= session.inbox->sent_up_to) return;
+  if (seq <= session.inbox->expires_above() && SKALD_GUARD(Guard::kSentOutlastsExpiry)) return;
   std::unique_ptr<Expiring>& expiring = session.inbox->edit_traffic().expiring;
   if (!expiring) expiring = std::make_unique<Expiring>();
   expiring->messages.insert({expiry_ms, seq});
@@ -44,7 +45,8 @@ void StateMachine::plan_sweep(Session& session) {
   const Expiring* expiring = session.inbox->traffic().expiring.get();
   if (expiring == nullptr) return;
   const auto [expiry_ms, seq] = *expiring->messages.begin();
-  const bool may_drop = !session.online() || is_hidden(session, seq, expiry_ms);
+  const bool may_drop =
+      !session.online() || session.inbox->mark || is_hidden(session, seq, expiry_ms);
   const std::uint64_t second = std::min((expiry_ms - 1) / 1000 + 1, UINT64_MAX / 2'000'000);
   table_.set_sweep(session, may_drop ? second * 1'000'000 : 0);
 }
@@ -58,18 +60,27 @@ void StateMachine::hide_expired(const Work& work, Session& session) {
   plan_sweep(session);
 }
 
-/// Raises Inbox::sent_up_to when a connection has ended. Hidden messages up to there are dropped at
-/// once. Otherwise the next connection would send them, after newer ones.
+/// Raises Inbox::sent_up_to when a connection has ended, and lowers its mark to that. Without a mark,
+/// hidden messages up to there are dropped at once. Otherwise the next connection would send them,
+/// after newer ones. The caller writes the session's record.
 void StateMachine::count_as_sent(Work& work, Session& session, Seq up_to) {
   Inbox& inbox = *session.inbox;
-  for (Seq after = inbox.sent_up_to; inbox.traffic().expiring;) {
+  if (inbox.mark > up_to) {
+    const Seq unused_end = *std::exchange(inbox.mark, up_to);
+    const auto& messages = inbox.traffic().messages;
+    for (auto at = messages.upper_bound(up_to); at != messages.end() && at->first <= unused_end;
+         ++at) {
+      if (at->second.expiry_ms != 0) index_expiry(session, at->first, at->second.expiry_ms);
+    }
+  }
+  for (Seq after = inbox.sent_up_to; !inbox.mark && inbox.traffic().expiring;) {
     const auto next = inbox.traffic().messages.upper_bound(after);
     if (next == inbox.traffic().messages.end() || next->first > up_to) break;
     after = next->first;
     const mqtt::TimeMs expiry_ms = next->second.expiry_ms;
     if (is_hidden(session, after, expiry_ms) && SKALD_GUARD(Guard::kHiddenNeverSent)) {
       drop_expired(work, session, after);
-    } else if (expiry_ms != 0 && SKALD_GUARD(Guard::kSentOutlastsExpiry)) {
+    } else if (expiry_ms != 0) {
       unindex_expiry(session, after, expiry_ms);
     }
   }
@@ -79,25 +90,52 @@ void StateMachine::count_as_sent(Work& work, Session& session, Seq up_to) {
   work.put(queue_key(session.key()), queue_value(inbox.last, up_to, work.context.level));
 }
 
+/// Raises the mark over the first `reach` messages, or future ones, and returns an encoded Mark. It
+/// drops the expired ones on its way, and ends early if they are many. The caller writes the
+/// session's record.
+std::string StateMachine::raise_mark(Work& work, Session& session, std::uint32_t reach) {
+  Inbox& inbox = *session.inbox;
+  Mark mark{.before = inbox.expires_above(), .stamp_ms = work.context.stamp_us / 1000};
+  const auto& messages = inbox.traffic().messages;
+  for (auto at = messages.begin(); reach > 0;) {
+    if (at == messages.end()) {
+      mark.up_to = inbox.last + reach;
+      break;
+    }
+    const auto [seq, queued] = *at++;
+    const bool was_unsent = seq > mark.before && queued.expiry_ms != 0;
+    if (was_unsent && queued.expiry_ms <= mark.stamp_ms) {
+      if (work.applied.writes.size() >= kBulkWrites) break;
+      drop_expired(work, session, seq);
+      at = messages.upper_bound(seq);
+    } else {
+      if (was_unsent) unindex_expiry(session, seq, queued.expiry_ms);
+      --reach;
+    }
+    mark.up_to = seq;
+  }
+  inbox.mark = mark.up_to = std::max(mark.up_to, mark.before);
+  return kMarkFormat.encode(work.context.level, mark);
+}
+
 void StateMachine::drop_expired(Work& work, Session& session, Seq seq) {
   const Queued queued = session.inbox->traffic().messages.at(seq);
   drops_.add(session.inbox->usage.tenant(), mqtt::Drop::expired);
   drop_message(work, session, seq, Receipt::Outcome::expired);
   const bool payload_stays = payloads_.contains({hash_byte(session.hash), queued.payload});
   swept_.bytes += session.key().size() + (payload_stays ? 0 : std::uint64_t{queued.bytes});
+  if (std::exchange(swept_.last, &session) != &session && swept_.sessions.size() < kToldLost)
+    swept_.sessions.push_back(name_of(session.key()));
 }
 
 /// Drops expired messages, earliest first, until `is_enough`.
 void StateMachine::sweep_session(Work& work, Session& session,
                                  absl::FunctionRef<bool()> is_enough) {
-  const std::uint64_t bytes_before = swept_.bytes;
   while (const Expiring* expiring = session.inbox->traffic().expiring.get()) {
     const auto [expiry_ms, seq] = *expiring->messages.begin();
     if (expiring->sweep_us == 0 || expiry_ms > work.context.stamp_us / 1000 || is_enough()) break;
     drop_expired(work, session, seq);
   }
-  if (swept_.bytes != bytes_before && swept_.sessions.size() < kToldLost)
-    swept_.sessions.push_back(name_of(session.key()));
 }
 
 /// Stops after about `limit` writes.
@@ -113,6 +151,7 @@ void StateMachine::sweep_messages(Work& work, std::size_t limit) {
 }
 
 std::optional<std::uint64_t> StateMachine::next_sweep_us() const {
+  if (!remains_.sessions().empty()) return 0;
   if (!SKALD_GUARD(Guard::kExpiredSwept)) return std::nullopt;
   return table_.next_sweep_us();
 }

@@ -17,6 +17,7 @@ void StateMachine::rebuild_start() {
   rebuilding_ = true;
   rebuilt_ = nullptr;
   table_.clear();
+  remains_.clear();
   payloads_.clear();
   queues_.clear();
   streams_.clear();
@@ -74,6 +75,8 @@ Status StateMachine::rebuild_record(const range::Record& record) {
     is_good = key->is_of_queue() ? queues_.load(address, record) : streams_.load(address, record);
   } else if (key->tag == Tag::session) {
     is_good = rebuild_session(*key, record.value);
+  } else if (key->tag == Tag::message) {
+    is_good = rebuild_message(remains_of(key->hash, key->prefix), key->rest, record.value);
   } else if (key->tag == Tag::receipt) {
     Receipt receipt;
     is_good = kReceiptFormat.read(record.value, receipt) &&
@@ -116,6 +119,8 @@ bool StateMachine::rebuild_session(const ParsedKey& key, std::string_view value)
     session.inbox->quota = &*quotas_.insert(*record->quota).first;
     session.inbox->routed_after = record->routed_after;
     session.inbox->mount = record->mount;
+    session.inbox->mark = record->mark;
+    session.inbox->last = session.inbox->floor = record->floor;
     session.inbox->idle = record->idle;
     rebuilt_ = &session;
     ++usage->persistent;
@@ -124,6 +129,24 @@ bool StateMachine::rebuild_session(const ParsedKey& key, std::string_view value)
   table_.set_owner(session, record->owner);
   table_.set_deadlines(session, record->will_due_us, record->end_due_us);
   return true;
+}
+
+/// `holder` is `rebuilt_`, or remains.
+bool StateMachine::rebuild_message(Session& holder, std::string_view rest, std::string_view value) {
+  Inbox& inbox = *holder.inbox;
+  Reader reader(rest);
+  const Seq seq = reader.be64();
+  std::size_t ids = 0;
+  const auto queued = read_queued(value, &ids);
+  if (!queued || !reader.done()) return false;
+  inbox.last = std::max(inbox.last, seq);
+  if (queued->counts) {
+    ++inbox.edit_traffic().counted_messages;
+    inbox.edit_traffic().counted_bytes += queued->bytes;
+  }
+  count_message(holder, seq, *queued, ids);
+  if (queued->expiry_ms != 0 && &holder == rebuilt_) index_expiry(holder, seq, queued->expiry_ms);
+  return inbox.edit_traffic().messages.emplace(seq, *queued).second;
 }
 
 bool StateMachine::rebuild_part(Tag tag, std::string_view rest, std::string_view value) {
@@ -147,18 +170,9 @@ bool StateMachine::rebuild_part(Tag tag, std::string_view rest, std::string_view
       return true;
     }
     case Tag::message: {
-      const Seq seq = reader.be64();
-      std::size_t ids = 0;
-      const auto queued = read_queued(value, &ids);
-      if (!queued || !reader.done()) return false;
-      inbox.last = std::max(inbox.last, seq);
-      if (queued->counts) {
-        ++inbox.edit_traffic().counted_messages;
-        inbox.edit_traffic().counted_bytes += queued->bytes;
-      }
-      count_message(*rebuilt_, seq, *queued, ids);
-      if (queued->expiry_ms != 0) index_expiry(*rebuilt_, seq, queued->expiry_ms);
-      return inbox.edit_traffic().messages.emplace(seq, *queued).second;
+      const bool is_own = reader.be64() > inbox.floor;
+      return rebuild_message(is_own ? *rebuilt_ : remains_of(rebuilt_->hash, rebuilt_->key()), rest,
+                             value);
     }
     case Tag::accepted: {
       const std::uint16_t packet_id = reader.be16();
@@ -231,11 +245,18 @@ void StateMachine::boundary_changed(const range::Boundary& boundary) {
   if (!all.empty() && (leaves(all.begin()->hash) || leaves(all.rbegin()->hash)))
     table_.set_aside(leaves);
   free_split_off();
-  absl::erase_if(payloads_, [&](const auto& one) {
-    if (boundary.contains(payload_key(one.first))) return false;
-    one.second.usage->content_bytes -= one.second.bytes;
-    return true;
+  remains_.set_aside(leaves);
+  remains_.free_aside(SIZE_MAX, [](const Session& gone) {
+    for (const auto& [seq, queued] : gone.inbox->traffic().messages)
+      uncount_message(gone, seq, queued);
   });
+  // One session may have millions of payloads, so they are skipped or erased by hash byte.
+  for (auto at = payloads_.begin(); at != payloads_.end();) {
+    const auto end = payloads_.upper_bound({at->first.hash, UINT32_MAX});
+    const auto first = boundary.contains(payload_key(at->first)) ? end : at;
+    for (at = first; at != end; ++at) at->second.usage->content_bytes -= at->second.bytes;
+    at = payloads_.erase(first, end);
+  }
   std::erase_if(ended_, [&boundary](const auto& ended) {
     return !boundary.contains(ended_epoch_key(ended.first.second, ended.first.first));
   });

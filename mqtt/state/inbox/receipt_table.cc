@@ -21,6 +21,12 @@ const Receipt* ReceiptTable::find_queued(std::string_view prefix, Seq seq) const
                                               : &client->second.by_number.at(found->second);
 }
 
+Seq ReceiptTable::first_queued(std::string_view prefix) const {
+  const auto client = clients_.find(prefix);
+  if (client == clients_.end() || client->second.queued.empty()) return 0;
+  return client->second.queued.begin()->first;
+}
+
 bool ReceiptTable::is_full(std::string_view prefix) const {
   const auto client = clients_.find(prefix);
   return client != clients_.end() && client->second.by_number.size() >= kMaxPerClient;

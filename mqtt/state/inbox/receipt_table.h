@@ -33,6 +33,8 @@ class ReceiptTable {
   // `prefix` is the client's inbox_prefix(). Pointers are valid until the next change.
   const Receipt* find(std::string_view prefix, std::uint64_t number) const;
   const Receipt* find_queued(std::string_view prefix, Seq seq) const;
+  /// The oldest queued message that has a receipt; 0: none.
+  Seq first_queued(std::string_view prefix) const;
   /// Calls visit(prefix, receipt) for the clients above `after` whose prefixes begin with `first`,
   /// until that returns false. `receipt` is the client's of this number, or null.
   void each(std::string_view first, std::string_view after, std::uint64_t number,

@@ -59,6 +59,8 @@ std::string session_value(const Session& session, const std::optional<Owner>& ow
     record.quota = *session.inbox->quota;
     record.routed_after = session.inbox->routed_after;
     record.mount = session.inbox->mount;
+    record.mark = session.inbox->mark;
+    record.floor = session.inbox->floor;
     record.idle = session.inbox->idle;
     record.end_due_us = session.inbox->end_due_us;
   }

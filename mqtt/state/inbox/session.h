@@ -101,7 +101,7 @@ inline constexpr std::size_t kMaxPublishers = 256;
 // Maximum number of sequence numbers remembered for one publisher.
 inline constexpr std::size_t kMaxSeenSequences = 1024;
 
-/// The queued messages above Inbox::sent_up_to that have an expiry; see message_expiry.cc.
+/// The queued messages above Inbox::expires_above() that have an expiry; see message_expiry.cc.
 struct Expiring {
   absl::btree_set<std::pair<mqtt::TimeMs, Seq>> messages;  // earliest first
   std::uint64_t sweep_us = 0;  // maintained by SessionTable; 0: no sweep is planned
@@ -151,12 +151,16 @@ class Inbox {
   }
   /// Frees the traffic if it is empty.
   void shrink();
+  /// Messages with an expiry above this seq count as unsent.
+  Seq expires_above() const { return mark.value_or(sent_up_to); }
 
   const UsageRef usage;          // the tenant's usage
   const Quota* quota = nullptr;  // owned by the state machine
   SubscriptionSet subscriptions;
   Seq last = 0;
   Seq sent_up_to = 0;
+  std::optional<Seq> mark;       // see Mark; absent if the last connection has obeyed none
+  Seq floor = 0;                 // messages up to here are the remains of an earlier session
   std::uint64_t end_due_us = 0;  // expiry time of an offline session; 0: never
   Incarnation routed_after = 0;  // see SessionState
   std::uint64_t mount = 0;       // the Attach::mount with which it began
@@ -211,6 +215,8 @@ struct SessionRecord : SessionBase {
   Incarnation routed_after = 0;
   std::uint64_t mount = 0;
   Idleness idle{};
+  std::optional<Seq> mark{};
+  Seq floor = 0;
 
   void fields(auto& f) {
     bool has_will = static_cast<bool>(will), has_reason = reason != EndReason::unknown;
@@ -230,7 +236,7 @@ struct SessionRecord : SessionBase {
     if (f.reads()) has_fenced = fenced_bit;
     if (quota && f.since(3)) f(routed_after);
     if (quota && f.since(4)) f(mount);
-    if (quota && f.since(5)) f(idle);
+    if (quota && f.since(5)) f(idle, mark, floor);
   }
 };
 

@@ -1,8 +1,7 @@
 // The queues of sessions: inserting messages, acking them in any order, and making room.
 //
-// Only messages that were certainly not sent may be dropped. While a session is online, its inbox
-// does not know which were sent, so a full queue drops the new message. For an offline session,
-// expired messages above `sent_up_to` can be dropped to make room (message_expiry.cc).
+// Only messages that have expired and were certainly not sent may be dropped to make room
+// (message_expiry.cc). Otherwise a full queue drops the new message.
 #include <algorithm>
 #include <utility>
 
@@ -385,6 +384,10 @@ void StateMachine::run(Work& work, const Finish& finish) {
   }
   if (!finish.seqs.empty() && !inbox.traffic().messages.empty() && note_progress(work, inbox))
     put_session(work, *found.session);
+  Session& session = *found.session;
+  if (finish.reach == 0 || !session.online() || session.incarnation != finish.incarnation) return;
+  work.list(Result::done).answer = raise_mark(work, session, finish.reach);
+  put_session(work, session);
 }
 
 void StateMachine::run(Work& work, const Received& received) {

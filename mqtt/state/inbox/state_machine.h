@@ -8,6 +8,7 @@
 // * deadlines.cc: when wills are published and sessions end
 // * backlogs.cc: when a session counts as forgotten, and what then becomes of it
 // * message_expiry.cc: when expired messages leave a session
+// * remains.cc: the messages of ended sessions, until Ticks have erased them
 // * cleanup.cc: bulk deletion
 // * outbox.cc: work to be carried out in other ranges
 // * presence.cc: events about connections
@@ -23,8 +24,8 @@
 // is one write. Messages may share a payload (Insert::shares), which is erased with the last of
 // them; a rebuild counts the references.
 //
-// Ending a session erases all its messages and subscriptions in one command, which can take
-// Quota::max_messages + max_subscriptions writes. A Tick stops after about Tick::limit writes.
+// Ending a session erases its subscriptions in one command, and its messages if they are few. A
+// Tick stops after about Tick::limit writes.
 //
 // Each session is limited by its Quota, kMaxPublishers and kMaxSeenSequences. While the outbox
 // holds kMaxOutbox intents or more, Ticks handle no session deadlines, but Attach and Detach still
@@ -65,6 +66,8 @@ inline constexpr std::size_t kMaxOutbox = 100'000;
 inline constexpr std::size_t kMaxPresenceBytes = 32 << 20;
 inline constexpr std::uint32_t kDrainGraceS = 30;
 inline constexpr std::uint32_t kMaxTick = 10'000;  // caps Tick::limit, which roughly counts writes
+/// Once a command has this many writes, it leaves the messages that it would erase in bulk to Ticks.
+inline constexpr std::size_t kBulkWrites = 1000;
 
 class StateMachine {
  public:
@@ -92,7 +95,7 @@ class StateMachine {
   /// The time at which the leader must propose a Tick; 0 means at once. It may change with each
   /// apply().
   std::optional<std::uint64_t> next_due_us() const;
-  /// Like next_due_us(), for the expired messages of sessions.
+  /// Like next_due_us(), for the expired messages of sessions, and for remains.
   std::optional<std::uint64_t> next_sweep_us() const;
   /// Returns nullopt unless a persistent session with this name exists.
   std::optional<SessionState> session_state(const Name& name) const;
@@ -110,6 +113,8 @@ class StateMachine {
 
   /// Returns null if there is no such session. The pointer is valid until the next apply().
   const Session* session(const Name& name) const { return find(name).session; }
+  /// The newest message of ended sessions with this inbox_prefix() that is not erased yet; 0: none.
+  Seq last_of_remains(std::uint64_t hash, std::string_view prefix) const;
   /// Calls visit(const Session&) for each session that follows `after` (an inbox_prefix(), or
   /// empty), until visit returns false.
   template <class Visit>
@@ -178,8 +183,9 @@ class StateMachine {
   }
   /// The messages that the range has dropped because they had expired.
   struct Swept {
-    std::uint64_t bytes = 0;       ///< their approximate size in the store, with queues and Clean
-    std::vector<Name> sessions{};  ///< kToldLost at most
+    std::uint64_t bytes = 0;        ///< their approximate size in the store, with queues and Clean
+    std::vector<Name> sessions{};   ///< kToldLost at most
+    const Session* last = nullptr;  ///< only to list a session once; it may have ended
   };
   /// Returns those since the last call.
   Swept take_swept() { return std::exchange(swept_, {}); }
@@ -359,9 +365,15 @@ class StateMachine {
   void plan_sweep(Session& session);
   void hide_expired(const Work& work, Session& session);
   void count_as_sent(Work& work, Session& session, Seq up_to);
+  std::string raise_mark(Work& work, Session& session, std::uint32_t reach);
   void drop_expired(Work& work, Session& session, Seq seq);
   void sweep_session(Work& work, Session& session, absl::FunctionRef<bool()> is_enough);
   void sweep_messages(Work& work, std::size_t limit);
+
+  // remains.cc
+  Session& remains_of(std::uint64_t hash, std::string_view prefix);
+  void leave_remains(Work& work, Session& session);
+  void erase_remains(Work& work, std::size_t limit);
 
   // cleanup.cc
   bool clean_sessions(Work& work, const Clean& clean, Cleaned& done);
@@ -431,10 +443,12 @@ class StateMachine {
   // rebuild.cc
   Status rebuild_record(const range::Record& record);
   bool rebuild_session(const ParsedKey& key, std::string_view value);
+  bool rebuild_message(Session& holder, std::string_view rest, std::string_view value);
   bool rebuild_part(Tag tag, std::string_view rest, std::string_view value);
   void uncount_inbox(const Session& session);
 
   SessionTable table_;
+  SessionTable remains_;  // each has an Inbox with some messages, and nothing else
   queue::Machine queues_;
   stream::Machine streams_;
   ReceiptTable receipts_;

@@ -51,8 +51,8 @@ constexpr bool may_be_will(const mqtt::PublicationInfo& info) {
 /// command's 2^kIncarnationBits unique numbers. When these run out, an operation is answered
 /// `invalid` and changes nothing.
 inline constexpr std::size_t kMaxLifecycleOperations = 1000;
-/// The sequence number of a message in a session's queue. It starts at 1 and is never reused within
-/// the session. Packet ids are derived from it.
+/// The sequence number of a message in a session's queue. It starts at Inbox::floor + 1 and is never
+/// reused within the session. Packet ids are derived from it.
 using Seq = std::uint64_t;
 
 struct Will {
@@ -125,12 +125,14 @@ struct Attach {
   /// only with the same. Otherwise it counts as another user's, except for a clean start.
   std::uint64_t mount = 0;
   bool asks_for_expiry = false;  ///< the client or an operator has chosen `expiry_s`
+  /// Asks for a Mark that covers this many messages. 0: the connection obeys none, as below level 5.
+  std::uint32_t reach = 0;
 
   void fields(auto& f) {
     f(name, owner, user, take_from_others, clean_start, expiry_s, will, quota, may_begin, take_from,
       may_connect, yields, not_after, presence);
     if (f.since(4)) f(mount);
-    if (f.since(5)) f(asks_for_expiry);
+    if (f.since(5)) f(asks_for_expiry, reach);
   }
 };
 
@@ -290,8 +292,7 @@ struct Unlogged {
 using Unacknowledged = std::pair<Seq, Receipt::Outcome>;
 
 /// Removes the messages that the client has finished by PUBACK, PUBCOMP or a negative PUBREC.
-/// Nobody waits for the result. The operation is also accepted from a connection that has since
-/// lost the session.
+/// The operation is also accepted from a connection that has since lost the session.
 struct Finish {
   Name name;
   Incarnation incarnation = 0;
@@ -299,11 +300,25 @@ struct Finish {
   /// Those of `seqs` that the client has not acknowledged, at least if they are direct messages.
   /// Absent in a command of level 1.
   std::optional<std::vector<Unacknowledged>> unacknowledged{};
+  /// Unless it is 0, raises the Mark, so that it covers this many of the remaining messages.
+  std::uint32_t reach = 0;
 
   void fields(auto& f) {
     f(name, incarnation, seqs);
     if (f.since(2)) f(unacknowledged);
+    if (f.since(5)) f(reach);
   }
+};
+
+/// The answer to an Attach or Finish with a `reach`. A connection sends a message that has an expiry
+/// only up to its mark. So those beyond it are unsent and expire on time, even if the node dies.
+struct Mark {
+  Seq before = 0;  // the previous mark; after an Attach, that of the earlier connections
+  Seq up_to = 0;   // may lie beyond the newest message
+  /// The range has dropped the messages above `before`, up to `up_to`, that had expired by then.
+  mqtt::TimeMs stamp_ms = 0;
+
+  void fields(auto& f) { f(before, up_to, stamp_ms); }
 };
 
 /// Records a PUBREC, before PUBREL is sent. From then on only the message's id is kept.
@@ -317,8 +332,8 @@ struct Received {
 
 /// Proposed by the range itself. Handles the sessions and wills that are due by the command's
 /// stamp, and the sessions of ended epochs. Stops after about `limit` writes, but handles at least
-/// one session. A quarter as many more may drop expired messages. Repeat it until next_due_us() and
-/// next_sweep_us() are in the future.
+/// one session. A quarter as many more may drop expired messages, and as many more may erase remains.
+/// Repeat it until next_due_us() and next_sweep_us() are in the future.
 struct Tick {
   std::uint32_t limit = 1000;
 
@@ -327,7 +342,7 @@ struct Tick {
 
 /// Ends this liveness epoch and all earlier epochs of the same node. Later Ticks detach the
 /// affected sessions as if their connections had broken at the time of this command. All their
-/// queued messages are treated as possibly sent.
+/// queued messages are treated as possibly sent, except those with an expiry beyond the Mark.
 struct EndEpoch {
   LivenessEpoch epoch;
 
