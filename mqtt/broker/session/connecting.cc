@@ -98,15 +98,19 @@ void Session::tell_limits(codec::Connack& connack) {
   connack.server_keep_alive_s = keep_alive;
 }
 
+std::uint16_t Session::window_to_come() const {
+  // A 3.x client cannot announce a Receive Maximum. Assume 20 for a bridge, because a Mosquitto
+  // bridge holds only 20 unfinished QoS 2 messages, and acknowledges but discards further ones.
+  constexpr std::uint16_t kOfMosquitto = 20;
+  const std::uint16_t untold = bridge_ ? kOfMosquitto : limits_->max_inflight;
+  return std::min(is_v5() ? connect_->receive_maximum : untold, limits_->max_inflight);
+}
+
 void Session::accept(const Identity& identity, mqtt::TimeMs now_ms, const Resume* resuming) {
   SKALD_ASSERT(state_ == State::connecting);
   if (identity.limits != nullptr) limits_ = identity.limits;
   const Limits& limits = *limits_;
-  // A 3.x client cannot announce a Receive Maximum. Assume 20 for a bridge, because a Mosquitto
-  // bridge holds only 20 unfinished QoS 2 messages, and acknowledges but discards further ones.
-  constexpr std::uint16_t kOfMosquitto = 20;
-  const std::uint16_t untold = bridge_ ? kOfMosquitto : limits.max_inflight;
-  window_.set_size(std::min(is_v5() ? connect_->receive_maximum : untold, limits.max_inflight));
+  window_.set_size(window_to_come());
   alias_maximum_out_ = std::min(connect_->topic_alias_maximum, limits.topic_alias_maximum_out);
   tenant_ = identity.tenant;
   publisher_ = identity.publisher;

@@ -2,15 +2,18 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "mqtt/broker/session/accepted_publishes.h"
+#include "mqtt/broker/session/sent_mark.h"
 #include "mqtt/broker/session/stored_flow.h"
 
 namespace skald::session {
 
 struct Persistent {
   StoredFlow out;
+  std::optional<SentMark> mark;  // absent if the connection has attached below level 5
   AcceptedPublishes in;
   // Progress that is still to be committed to the inbox, oldest first.
   std::vector<inbox::Seq> finished;

@@ -48,6 +48,7 @@ struct Message;
 namespace skald::session {
 
 struct Persistent;
+class SentMark;
 
 /// The reasons for which a connection ends. Each has its own log line and counter.
 enum class End : std::uint8_t {
@@ -432,6 +433,10 @@ class Session {
   void pass_over(inbox::Seq seq);
   /// No message above this seq has been sent on any connection.
   inbox::Seq sent_up_to() const;
+  /// Null if the session obeys no mark.
+  SentMark* mark();
+  /// The send window that accept() will set. Requires: the session is connecting.
+  std::uint16_t window_to_come() const;
 
   // -- sessions in an inbox: inbound QoS 2 --------------------------------------------------------
 

@@ -64,6 +64,7 @@ void Session::resume(const Resume& resume) {
   persistent_->granted_expiry_s = expiry_s_;
   persistent_->retained_up_to = resume.last;
   persistent_->out.resume(resume, window_.size());
+  if (resume.mark) persistent_->mark.emplace(*resume.mark, window_.size());
   // Close the transient send window, because all QoS 1 and 2 messages must now come through the
   // inbox.
   window_.set_size(0);
@@ -116,9 +117,15 @@ Stored Session::send_stored(WireForms& forms, const Delivery& delivery, Seq seq)
          forms.publication());
     return finish_unsent(seq, inbox::Receipt::Outcome::not_authorized);
   }
-  const bool repeated = out.sent_before(seq);
+  bool repeated = out.sent_before(seq);
   const mqtt::PublicationInfo& info = forms.publication().info;
-  const bool is_expired = info.expiry_ms != 0 && info.expiry_ms <= forms.now_ms();
+  bool is_expired = info.expiry_ms != 0 && info.expiry_ms <= forms.now_ms();
+  if (std::optional<SentMark>& mark = persistent_->mark; info.expiry_ms != 0 && mark) {
+    // Beyond the mark, only the inbox drops an expired message, so that it is counted once.
+    if (!mark->admits(seq, out.has_room(seq))) return Stored::no_room;
+    repeated = mark->sent_before(seq);
+    is_expired |= info.expiry_ms <= mark->swept_ms();
+  }
   // Drop a superseded or expired message [MQTT-3.3.2-5], unless it may have been sent before. Then
   // the client may still hold its id, and would take a later message with that id for a duplicate.
   if ((delivery.is_superseded || is_expired) && !repeated) {
@@ -165,6 +172,7 @@ bool Session::is_behind_in_queue() const { return persistent_ && persistent_->ou
 std::optional<Fetch> Session::take_fetch(mqtt::TimeMs now_ms) {
   if (state_ != State::connected || !persistent_ || awaits_rights_ || is_output_held())
     return std::nullopt;
+  if (persistent_->mark && persistent_->mark->is_blocked()) return std::nullopt;
   StoredFlow& out = persistent_->out;
   const std::size_t room = stored_output_bytes();
   if (out.reading() || !out.behind() || !may_write(Source::own, room / 2) ||
@@ -225,6 +233,10 @@ bool Session::has_uncommitted() const {
 }
 
 Seq Session::sent_up_to() const { return persistent_ ? persistent_->out.sent_up_to() : 0; }
+
+SentMark* Session::mark() {
+  return persistent_ && persistent_->mark ? &*persistent_->mark : nullptr;
+}
 
 void Session::received_committed(Seq seq) {
   if (state_ != State::connected) return;

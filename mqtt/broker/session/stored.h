@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 
 #include "mqtt/state/inbox/types.h"
@@ -32,6 +33,7 @@ struct Resume {
   /// acknowledging it; otherwise 0. To find the message that causes this, up to a window's worth of
   /// messages from this seq on is sent one at a time.
   inbox::Seq suspect = 0;
+  std::optional<inbox::Mark> mark{};
 
   /// Requires: `state` outlives the result.
   static Resume of(const inbox::SessionState& state, bool session_present) {
@@ -41,7 +43,8 @@ struct Resume {
             .received = state.received,
             .head = state.head,
             .last = state.last,
-            .sent_up_to = state.sent_up_to};
+            .sent_up_to = state.sent_up_to,
+            .mark = state.mark};
   }
 };
 

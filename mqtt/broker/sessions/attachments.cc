@@ -15,6 +15,7 @@
 #include "mqtt/broker/loop/guards.h"
 #include "mqtt/broker/monitoring/end_reason.h"
 #include "mqtt/broker/sessions/presence_messages.h"
+#include "mqtt/state/inbox/codec.h"
 #include "mqtt/state/inbox/keys.h"
 #include "mqtt/state/inbox/takeover_loop.h"
 #include "mqtt/state/presence_guards.h"
@@ -180,6 +181,7 @@ void Attachments::submit(Connection& connection, std::optional<RangeId> admitted
   if (!session.mount_point().empty())
     attach.mount = inbox::name_hash({}, session.mount_point()) | 1;
   attach.expiry_s = session.requested_expiry_s(session.limits());
+  attach.reach = session.window_to_come();
   attach.will = session.will(tenant);
   if (has_presence(connection))
     attach.presence = presence_of(connection, loop_.node.options.node.name);
@@ -380,14 +382,14 @@ void Attachments::enter(std::uint64_t session) {
     return;
   }
   if (connection.session().requested_expiry_s(connection.session().limits()) == 0) {
-    grant(session, nullptr);
+    grant(session, std::nullopt);
     return;
   }
   inbox::SessionState fresh;
   fresh.incarnation = attaching.result.incarnation;
   fresh.birth = attaching.result.birth;
   fresh.head = 1;
-  grant(session, &fresh);
+  grant(session, std::move(fresh));
 }
 
 void Attachments::follow_writes() {
@@ -400,7 +402,7 @@ void Attachments::follow_writes() {
   }
 }
 
-void Attachments::grant(std::uint64_t session, const inbox::SessionState* state) {
+void Attachments::grant(std::uint64_t session, std::optional<inbox::SessionState> state) {
   const auto found = attaching_.find(session);
   Connection& connection = *found->second.connection;
   const bool evicted = found->second.evicted;
@@ -414,8 +416,10 @@ void Attachments::grant(std::uint64_t session, const inbox::SessionState* state)
                                                          without_port(found->second.rival));
                                  });
   }
+  if (const std::string& answer = found->second.result.answer; state && !answer.empty())
+    SKALD_ASSERT(inbox::kMarkFormat.read(answer, state->mark.emplace()).ok());
   attaching_.erase(found);
-  connection.granted(state);
+  connection.granted(state ? &*state : nullptr);
   if (evicted && connection.session().state() == Session::State::connected) {
     connection.close(ReasonCode::session_taken_over, End::taken_over);
   }
@@ -429,7 +433,7 @@ void Attachments::on_state(const SessionStateFound& found) {
     return client.refuse(ReasonCode::not_authorized, End::not_authorized,
                          "the stored session has subscriptions outside the listener's mount point");
   }
-  if (found.state) return grant(found.session, &*found.state);
+  if (found.state) return grant(found.session, found.state);
   // The session's state was not found: either a newer connection has taken the session, or the
   // range has changed its leader. In the second case, retry until the CONNECT times out.
   if (attaching->second.evicted || !SKALD_GUARD(Guard::kStateAgain)) {
@@ -489,7 +493,7 @@ void Attachments::overtaken(Connection& connection) {
   if (connection.session().clean_start() &&
       !(has_presence(connection) && SKALD_GUARD(presence::Guard::kNoConnackUntold))) {
     attaching_.at(connection.session_id).evicted = true;
-    grant(connection.session_id, nullptr);
+    grant(connection.session_id, std::nullopt);
   } else {
     connection.overtaken();
   }

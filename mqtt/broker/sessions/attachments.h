@@ -98,7 +98,7 @@ class Attachments {
   bool has_lapsed(LivenessEpoch epoch) const;
   void take_from_lapsed();
   void enter(std::uint64_t session);
-  void grant(std::uint64_t session, const inbox::SessionState* state);
+  void grant(std::uint64_t session, std::optional<inbox::SessionState> state);
   void overtaken(Connection& connection);
   void refuse_waiting();
   bool may_leave_will(Connection& client);

@@ -9,6 +9,8 @@
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/loop/guards.h"
 #include "mqtt/broker/queues/consumers.h"
+#include "mqtt/broker/session/sent_mark.h"
+#include "mqtt/state/inbox/codec.h"
 #include "mqtt/state/queue/names.h"
 
 namespace skald::broker {
@@ -216,10 +218,12 @@ void PersistentSessions::try_later(Connection& connection) {
 
 void PersistentSessions::collect(Connection& connection) {
   Session& session = connection.session();
+  session::SentMark* const mark = session.mark();
   if (session.has_finished()) {
     const bool is_urgent = session.has_urgent_finish() && SKALD_GUARD(Guard::kDropTold);
     std::vector<inbox::Seq>& finished = connection.persistent->finished;
     std::vector<inbox::Seq> more = session.take_finished();
+    if (mark != nullptr) mark->finished(more.size());
     if (finished.empty()) finished.swap(more);
     finished.insert(finished.end(), more.begin(), more.end());
     for (const inbox::Unacknowledged& one : session.take_unacknowledged()) {
@@ -258,7 +262,22 @@ void PersistentSessions::collect(Connection& connection) {
                     ReleaseWait{connection.session_id, packet_id});
     }
   }
-  if (session.state() == Session::State::connected && !connection.read_failed) read_on(connection);
+  if (session.state() != Session::State::connected) return;
+  if (!connection.read_failed) read_on(connection);
+  if (mark != nullptr && mark->is_urgent() &&
+      (mark->is_blocked() || (connection.lazy && SKALD_GUARD(Guard::kDropTold))))
+    tell(connection);
+}
+
+void PersistentSessions::mark_raised(std::uint64_t session_id, const std::string& answer) {
+  Session* session = loop_.dispatch.find(session_id);
+  inbox::Mark mark;
+  // A connection that has lost its session gets no mark.
+  if (session == nullptr || !inbox::kMarkFormat.read(answer, mark)) return;
+  session->mark()->raised(mark);
+  if (const auto ahead = ahead_.find(session_id); ahead != ahead_.end())
+    ahead->second.forget_dropped(mark);
+  collect(Connection::of(*session));
 }
 
 void PersistentSessions::completed(const ReceivedWait& wait, const inbox::Completion& completion) {
@@ -301,14 +320,21 @@ void PersistentSessions::tell_sometime(Connection& connection) {
   lazy_.push_back(&connection);
 }
 
-/// Sends the pending reports to the inbox, without waiting for answers.
+/// Sends the pending reports to the inbox. Only a request to raise the mark needs its answer.
 void PersistentSessions::tell(Connection& connection) {
   PersistentSession& persistent = *connection.persistent;
   const inbox::Name name = name_of(connection.session());
-  if (!persistent.finished.empty() && SKALD_GUARD(Guard::kFinishedTold)) {
-    inbox_.submit(inbox::Finish{name, connection.incarnation,
-                                std::exchange(persistent.finished, {}),
-                                std::exchange(persistent.unacknowledged, {})});
+  Session& session = connection.session();
+  const bool may_ask = session.mark() != nullptr && session.state() == Session::State::connected;
+  const std::uint32_t reach = may_ask ? session.mark()->ask(persistent.finished.size()) : 0;
+  if ((!persistent.finished.empty() || reach != 0) && SKALD_GUARD(Guard::kFinishedTold)) {
+    inbox::Finish finish{name, connection.incarnation, std::exchange(persistent.finished, {}),
+                         std::exchange(persistent.unacknowledged, {}), reach};
+    const auto raised = [this, id = connection.session_id](const inbox::OperationResult& result) {
+      mark_raised(id, result.answer);
+    };
+    reach == 0 ? inbox_.submit(std::move(finish))
+               : inbox_.submit(std::move(finish), QueueWait{raised});
   }
   for (const auto& [packet_id, sequence] : std::exchange(persistent.handed_out, {})) {
     inbox_.submit(inbox::HandedOut{name, connection.incarnation, packet_id, sequence});

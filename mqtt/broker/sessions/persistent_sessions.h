@@ -10,6 +10,7 @@
 #include <map>
 #include <optional>
 #include <span>
+#include <string>
 #include <vector>
 
 #include "mqtt/broker/direct/direct_messages.h"
@@ -70,6 +71,7 @@ class PersistentSessions {
   bool set_aside(Connection& connection, const inbox::Message& message);
   void tell_sometime(Connection& connection);
   void tell(Connection& connection);
+  void mark_raised(std::uint64_t session_id, const std::string& answer);
 
   LoopState& loop_;
   InboxCalls& inbox_;

@@ -27,6 +27,14 @@ std::span<const inbox::Message> ReadAhead::from(inbox::Seq seq) const {
           kept_.messages.end()};
 }
 
+void ReadAhead::forget_dropped(const inbox::Mark& mark) {
+  std::erase_if(kept_.messages, [&mark](const inbox::Message& one) {
+    const mqtt::TimeMs expiry_ms = one.publication->info().expiry_ms;
+    return one.seq > mark.before && one.seq <= mark.up_to && expiry_ms != 0 &&
+           expiry_ms <= mark.stamp_ms;
+  });
+}
+
 session::Fetch ReadAhead::widened(session::Fetch fetch, mqtt::TimeMs now_ms) const {
   constexpr mqtt::TimeMs kAheadMs = kKeptMs / 2;
   constexpr std::uint64_t kGrowthMax = 4;

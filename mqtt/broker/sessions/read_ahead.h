@@ -33,6 +33,8 @@ class ReadAhead {
   const MessagesFetched& fetched() const { return kept_; }
   /// The messages of fetched() from this seq on.
   std::span<const inbox::Message> from(inbox::Seq seq) const;
+  /// Removes the messages that the inbox has dropped when it raised the mark.
+  void forget_dropped(const inbox::Mark& mark);
   /// Widens the next fetch. Requires: the session has taken all messages.
   session::Fetch widened(session::Fetch fetch, mqtt::TimeMs now_ms) const;
 

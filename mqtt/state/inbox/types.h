@@ -776,6 +776,7 @@ struct SessionState {
   /// Every connection since this incarnation has detached by itself, which it does only after its
   /// changes of routes. So all later subscriptions have their routes. 0: unknown.
   Incarnation routed_after = 0;
+  std::optional<Mark> mark{};  ///< not encoded: the connection's loop takes it from its Attach
 
   void fields(auto& f) {
     f(incarnation, birth, subscriptions);
