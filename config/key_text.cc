@@ -9,6 +9,7 @@ namespace {
 std::string number_text(const Field& field) {
   if (auto* const* v = std::get_if<std::uint16_t*>(&field)) return std::to_string(**v);
   if (auto* const* v = std::get_if<std::uint32_t*>(&field)) return std::to_string(**v);
+  if (auto* const* v = std::get_if<std::int32_t*>(&field)) return std::to_string(**v);
   if (auto* const* v = std::get_if<std::int64_t*>(&field)) return std::to_string(**v);
   return std::to_string(*std::get<std::uint64_t*>(field));
 }

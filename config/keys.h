@@ -24,8 +24,8 @@ struct ChoiceField {
 };
 
 /// The field of Options that holds a key's value.
-using Field = std::variant<bool*, std::uint16_t*, std::uint32_t*, std::int64_t*, std::uint64_t*,
-                           std::string*, std::vector<std::string>*, ChoiceField>;
+using Field = std::variant<bool*, std::uint16_t*, std::uint32_t*, std::int32_t*, std::int64_t*,
+                           std::uint64_t*, std::string*, std::vector<std::string>*, ChoiceField>;
 
 /// The action that is needed for a key's new value to take effect.
 enum class Needs : std::uint8_t {

@@ -142,8 +142,10 @@ bool assign(const Key& key, const Field& field, const SettingValue& value) {
     **v = static_cast<std::uint16_t>(*number);
   } else if (auto* const* w = std::get_if<std::uint32_t*>(&field)) {
     **w = static_cast<std::uint32_t>(*number);
-  } else if (auto* const* x = std::get_if<std::int64_t*>(&field)) {
-    **x = *number;
+  } else if (auto* const* x = std::get_if<std::int32_t*>(&field)) {
+    **x = static_cast<std::int32_t>(*number);
+  } else if (auto* const* y = std::get_if<std::int64_t*>(&field)) {
+    **y = *number;
   } else {
     *std::get<std::uint64_t*>(field) = static_cast<std::uint64_t>(*number);
   }

@@ -133,7 +133,7 @@ struct MqttOptions {
   std::uint64_t write_buffer_high = 1 << 20;
   std::uint64_t write_buffer_low = 256 << 10;
   std::uint64_t publisher_credit = 1 << 20;
-  std::int64_t slow_receiver_timeout_ms = -1;  // -1: not set
+  std::int32_t slow_receiver_timeout_ms = -1;  // -1: not set
   std::string response_information;
   bool retain_available = true;
   std::uint64_t max_retained_messages = 1'000'000;

@@ -152,7 +152,9 @@ BOOST_AUTO_TEST_CASE(each_row_fits_its_field_and_its_default) {
       std::uint64_t widest = ~std::uint64_t{0} >> 1;
       if (std::holds_alternative<std::uint16_t*>(field)) widest = 0xffff;
       if (std::holds_alternative<std::uint32_t*>(field)) widest = 0xffff'ffff;
-      BOOST_TEST(key.min >= (std::holds_alternative<std::int64_t*>(field) ? -1 : 0));
+      const bool is_signed = std::holds_alternative<std::int32_t*>(field) ||
+                             std::holds_alternative<std::int64_t*>(field);
+      BOOST_TEST(key.min >= (is_signed ? -1 : 0));
       BOOST_TEST(key.max >= key.min);
       BOOST_TEST(std::cmp_less_equal(key.max, widest));
       BOOST_TEST(!key.doc.empty());
