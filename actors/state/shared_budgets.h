@@ -22,6 +22,11 @@ class SharedBudgets final : public tenant::StorageBudgets {
     const std::lock_guard lock(mutex_);
     StorageBudgets::count_stores_behind(more);
   }
+  void set_backlog(const std::string& tenant, const std::string& inbox,
+                   tenant::Amount held) override {
+    const std::lock_guard lock(mutex_);
+    StorageBudgets::set_backlog(tenant, inbox, held);
+  }
   tenant::Room room(std::string_view tenant, tenant::Place place) override {
     const std::lock_guard lock(mutex_);
     return StorageBudgets::room(tenant, place);

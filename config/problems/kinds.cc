@@ -367,6 +367,19 @@ constexpr KindInfo kKinds[] = {
    "has changed a role.",
    "Start the subscriber, or correct its filter or its rights; a queue would keep these "
    "messages."},
+  {Kind::backlog_grows, "backlog_grows", Severity::warning, lasting(2),
+   "a client id, or a shared group",
+   "Its waiting messages take over half of its share. At its share, publishes for it are refused; "
+   "if it has acknowledged nothing for a day, it is cut off instead.",
+   "`skald ctl client ID` or `skald ctl peek QUEUE` shows its backlog.",
+   "Bring it back. Otherwise end it with `skald ctl end ID`, or give it a limit with "
+   "`max_queued_bytes` or `max_group_bytes`."},
+  {Kind::cut_off, "cut_off", Severity::error, lasting(0),
+   "a client id, or a shared group",
+   "It gets no new messages, because it was full and had acknowledged nothing for a day. It keeps "
+   "those that it has.",
+   "`skald ctl client ID` or `skald ctl peek QUEUE` shows its backlog.",
+   "Let it connect and subscribe again, or end it with `skald ctl end ID`."},
   {Kind::queue_fills, "queue_fills", Severity::warning, lasting(5),
    "a queue",
    "The queue is at least 80 % full; when it is full, it refuses or drops messages.",

@@ -81,6 +81,8 @@ enum class Kind : std::uint8_t {
   messages_skipped,
   retained_overtaken,
   subscribers_gone,
+  backlog_grows,
+  cut_off,
   queue_fills,
   queue_stands,
   dead_letters,

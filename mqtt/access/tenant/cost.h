@@ -27,6 +27,7 @@ struct Amount {
   Amount& operator+=(Amount more) { return *this = *this + more; }
   Amount& operator-=(Amount less) { return *this = *this - less; }
   bool fits(Amount room) const { return disk <= room.disk && memory <= room.memory; }
+  void fields(auto& f) { f(disk, memory); }
 };
 
 /// Bytes that are only in a record, and bytes that are in memory, too.

@@ -31,7 +31,29 @@ void node_fields(auto& f, StorageBudgets::NodeBudgets& node) {
   f(node.name, node.has_inboxes, node.is_in_reserve, has_disk);
   if (has_disk) use_fields(f, f.reads() ? node.disk.emplace() : *node.disk);
   use_fields(f, node.memory);
-  if ((f.reads() || node.is_behind) && f.since(3)) f(node.is_behind);
+  std::vector<std::pair<std::pair<std::string, std::string>, Amount>> backlogs(
+      node.backlogs.begin(), node.backlogs.end());
+  const bool lists = f.reads() || !backlogs.empty();
+  if ((lists || node.is_behind) && f.since(3)) f(node.is_behind);
+  if (lists && f.since(5)) f(backlogs);
+  if (f.reads()) node.backlogs.insert(backlogs.begin(), backlogs.end());
+}
+
+/// The most bytes of names in the backlogs of one report.
+constexpr std::size_t kReportedNameBytes = 16 << 10;
+
+/// Keeps the six highest bits.
+std::uint64_t coarse(std::uint64_t bytes) {
+  return bytes - bytes % std::bit_floor(std::max<std::uint64_t>(bytes / 32, 1));
+}
+
+void add_full(const StorageBudgets::Backlogs& backlogs, std::string_view tenant, Room& room) {
+  if (backlogs.empty()) return;
+  for (auto at = backlogs.lower_bound({std::string(tenant), {}});
+       at != backlogs.end() && at->first.first == tenant; ++at) {
+    if (const std::uint64_t percent = room.percent_used_by(at->second); percent >= 100)
+      room.full.push_back({at->first.second, percent});
+  }
 }
 
 /// Reports are rounded down in steps of about a hundredth of what is free.
@@ -55,6 +77,16 @@ void follow(BudgetUse& use, const BudgetUse& before, const BudgetUse& now) {
 }
 
 }  // namespace
+
+std::uint64_t Room::percent_used_by(Amount backlog) const {
+  constexpr std::uint64_t kLeastPart = 20;
+  const auto percent = [&](std::uint64_t Amount::* budget) {
+    const std::uint64_t most =
+        std::max(room_of(0, backlog.*budget + share.*budget), held.*budget / kLeastPart);
+    return 100 * backlog.*budget / std::max<std::uint64_t>(most, 1);
+  };
+  return std::max(percent(&Amount::disk), percent(&Amount::memory));
+}
 
 struct StorageBudgets::Standing {
   std::uint64_t held = 0;
@@ -127,9 +159,22 @@ StorageBudgets::Standing StorageBudgets::own_standing(const Holder& holder,
   return {held.disk, *node_.free_disk, above(held.disk, holder.measured.front().disk)};
 }
 
+void StorageBudgets::set_backlog(const std::string& tenant, const std::string& inbox, Amount held) {
+  if (held == Amount{}) {
+    backlogs_.erase({tenant, inbox});
+  } else {
+    backlogs_[{tenant, inbox}] = held;
+  }
+}
+
 Room StorageBudgets::room(std::string_view tenant, Place place) {
   Room room;
   for (const auto budget : {&Amount::disk, &Amount::memory}) find_room(tenant, place, budget, room);
+  if (place != Place::inboxes) return room;
+  add_full(backlogs_, tenant, room);
+  for (const auto& [id, other] : others_) {
+    if (other.budgets && !other.absence) add_full(other.budgets->backlogs, tenant, room);
+  }
   return room;
 }
 
@@ -168,6 +213,7 @@ void StorageBudgets::find_room(std::string_view tenant, Place place, std::uint64
 
   room.share.*budget = fullest->share();
   room.certain.*budget = certain;
+  room.held.*budget = most_held;
   room.allowance.*budget = fullest->allowance(least);
   auto& full_at = full_at_[budget == &Amount::memory ? 1 : 0];
   auto full = full_at.find(tenant);
@@ -253,6 +299,12 @@ std::string StorageBudgets::report() const {
   };
   if (node.disk) list_rounded(*node.disk, &Amount::disk);
   list_rounded(node.memory, &Amount::memory);
+  std::size_t left = kReportedNameBytes;
+  for (const auto& [name, held] : backlogs_) {
+    if (name.first.size() + name.second.size() > left) continue;
+    left -= name.first.size() + name.second.size();
+    node.backlogs[name] = {coarse(held.disk), coarse(held.memory)};
+  }
   return kBudgetsReport.encode(node_.level, [&](auto& f) { node_fields(f, node); });
 }
 

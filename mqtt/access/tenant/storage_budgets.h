@@ -6,6 +6,9 @@
 // the node on which it has least. An absent node must later store what it misses, so its last
 // report counts for a while, together with all growth since.
 //
+// The reports also list the large backlogs of sessions and groups. So every loop of the cluster
+// knows which of them have reached their share, without asking.
+//
 // One for each node. It has no lock; a shell with threads overrides the virtual functions. It keeps
 // an entry for each tenant that was charged, and the last report of each other node.
 #pragma once
@@ -17,6 +20,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "config/base/ids.h"
@@ -38,6 +42,18 @@ struct Room {
   Amount allowance;
   bool is_in_reserve = false;  ///< on some node, new writes go into the disk's reserve
   bool is_behind = false;      ///< on some node, writes outrun flushes or compactions
+  Amount held{};               ///< by the tenant, on the node where that is most
+
+  struct Full {
+    std::string inbox;  ///< the name of a session or group in the inbox ranges
+    std::uint64_t percent = 0;
+  };
+  /// The backlogs that have reached their share. Only for Place::inboxes.
+  std::vector<Full> full{};
+
+  /// How much of its share a backlog uses. Shares shrink as their tenant fills up, but never below
+  /// a twentieth of what it holds: many small backlogs are the tenant's fault.
+  std::uint64_t percent_used_by(Amount backlog) const;
 };
 
 /// Sessions and queues are on the nodes with inbox replicas. Routes and retained messages are on
@@ -64,6 +80,8 @@ class StorageBudgets {
     bool is_in_reserve = false;          ///< host::DiskRoom::is_full()
     std::uint32_t level = kOldestLevel;  ///< of the cluster
   };
+  /// By tenant and inbox.
+  using Backlogs = std::map<std::pair<std::string, std::string>, Amount>;
   struct NodeBudgets {
     std::string name{};
     bool has_inboxes = false;
@@ -71,6 +89,7 @@ class StorageBudgets {
     BudgetUse memory{};
     bool is_in_reserve = false;
     bool is_behind = false;
+    Backlogs backlogs{};
   };
 
   virtual ~StorageBudgets() = default;
@@ -81,6 +100,8 @@ class StorageBudgets {
   virtual void count_inbox_replicas(int more) { inbox_replicas_ += more; }
   /// Counts a store that has fallen behind (1; host::Maintenance::is_behind()) or caught up (-1).
   virtual void count_stores_behind(int more) { stores_behind_ += more; }
+  /// Sets what a large backlog of this node's replicas holds. Nothing: it is no longer listed.
+  virtual void set_backlog(const std::string& tenant, const std::string& inbox, Amount held);
   virtual Room room(std::string_view tenant, Place place);
 
   /// Call it five times a second. Tells of tenants that have used up their share of this node, or
@@ -136,6 +157,7 @@ class StorageBudgets {
   /// this node is away. Other tenants see these bytes as free, as in free_disk.h.
   std::uint64_t excess_memory_ = 0;
   Holders holders_;
+  Backlogs backlogs_;
   Sizes sizes_;
   std::vector<Holders::value_type*> watched_;  // those that have changed lately, or are full
   std::map<NodeId, Other> others_;

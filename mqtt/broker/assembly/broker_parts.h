@@ -81,7 +81,7 @@ struct BrokerParts {
   Departures departures{loop, inbox};
   Attachments attachments{loop, inbox, departures};
   DirectMessages direct{loop, inbox};
-  ReceiptCalls receipts{loop, inbox};
+  ReceiptCalls receipts{loop, inbox, tenant_limits};
   FleetCommands fleet_commands{loop, receipts};
   QueueCalls queues{loop, inbox};
   Consumers consumers{loop, queues, departures};

@@ -115,6 +115,7 @@ void ReceiptCalls::send(const inbox::Name& client, Message message, mqtt::TimeMs
   if (!grant.sessions_fit)
     refused = refusal_by(config::TenantKey::total_persistent_session_space_bytes, client.tenant);
   send.share = grant.session_share();
+  send.cap = cap_of(limits_.of(client.tenant));
   // Even without room the range is asked, because the id may have a receipt.
   send.has_room = !refused;
   if (!send.has_room)

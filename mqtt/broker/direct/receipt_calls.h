@@ -12,6 +12,7 @@
 #include <string>
 
 #include "config/base/result.h"
+#include "mqtt/broker/connections/tenant_limits.h"
 #include "mqtt/broker/loop/inbox_calls.h"
 
 namespace skald::broker {
@@ -43,7 +44,8 @@ class ReceiptCalls {
     bool is_for_many;  ///< it gets the first result as it is, unless the tenant has no room
   };
 
-  ReceiptCalls(LoopState& loop, InboxCalls& inbox) : loop_(loop), inbox_(inbox) {}
+  ReceiptCalls(LoopState& loop, InboxCalls& inbox, const TenantLimits& limits)
+      : loop_(loop), inbox_(inbox), limits_(limits) {}
 
   // `done` is called when the receipt is final and has any awaited answer, or after `wait_ms`.
   void send(const inbox::Name& client, Message message, mqtt::TimeMs wait_ms, Done done,
@@ -77,6 +79,7 @@ class ReceiptCalls {
 
   LoopState& loop_;
   InboxCalls& inbox_;
+  const TenantLimits& limits_;
   std::map<std::uint64_t, Call> open_;
   std::map<std::string, std::size_t> open_by_tenant_;
   std::uint64_t last_number_ = 0;

@@ -170,6 +170,10 @@ class Dispatch {
   /// InboxMatches::named().
   PublishResult put_into(const std::shared_ptr<const dist::InboxMatches>& inbox,
                          mqtt::PublicationView& publication);
+  /// True if this session would store the publication, which has QoS 1 or 2. `matches` are those
+  /// of its topic, from the last match().
+  bool would_store(const dist::InboxMatches& matches, std::string_view client_id,
+                   const mqtt::PublicationView& publication) const;
   /// Delivers to `routes`, one slice of a large set of persistent subscribers (see
   /// InboxMatches::of). The deliveries appear in inserts() and take_unlogged().
   void deliver_slice(const mqtt::PublicationRef& publication,
@@ -322,6 +326,7 @@ class Dispatch {
   void hand_to_member(const wire::Member& member);
   void deliver_to_inboxes(const std::shared_ptr<const dist::InboxMatches>& matches,
                           mqtt::PublicationView& publication);
+  bool may_receive(const dist::InboxRoute& route, const mqtt::PublicationView& publication) const;
   std::size_t list_deliveries(const std::shared_ptr<const dist::InboxMatches>& matches,
                               mqtt::PublicationView& publication);
   void batch(std::uint16_t loop, LoopItem item);

@@ -15,14 +15,29 @@ void Dispatch::deliver_to_inboxes(const std::shared_ptr<const dist::InboxMatches
   if (list_deliveries(matches, publication) > 0) ++counters_.to_inboxes;
 }
 
+bool Dispatch::may_receive(const dist::InboxRoute& route,
+                           const mqtt::PublicationView& publication) const {
+  if (sinks_ && bridge::is_removed(*sinks_, publication.tenant, route.key())) return false;
+  return inbox_rights_ == nullptr || inbox_rights_->may_receive(publication.tenant, route.tail(),
+                                                                route.key(), publication.topic);
+}
+
+bool Dispatch::would_store(const dist::InboxMatches& matches, std::string_view client_id,
+                           const mqtt::PublicationView& publication) const {
+  const bool is_own =
+      publication.info.publisher.epoch == mqtt::persistent_epoch(publication.tenant, client_id);
+  const topic::HashedKey key = tries_.routes.tries().hashed(client_id);
+  return std::ranges::any_of(matches.filters(), [&](const dist::InboxRoutes& routes) {
+    const dist::InboxRoute* route = routes.find_entry(key);
+    return route != nullptr && route->value.qos != QoS::at_most_once &&
+           !(is_own && route->value.no_local) && may_receive(*route, publication);
+  });
+}
+
 void Dispatch::deliver_slice(const mqtt::PublicationRef& publication,
                              std::vector<const dist::InboxRoute*> routes) {
   mqtt::PublicationView view = mqtt::PublicationView::of(publication);
-  std::erase_if(routes, [&](const dist::InboxRoute* one) {
-    if (sinks_ && bridge::is_removed(*sinks_, view.tenant, one->key())) return true;
-    return inbox_rights_ != nullptr &&
-           !inbox_rights_->may_receive(view.tenant, one->tail(), one->key(), view.topic);
-  });
+  std::erase_if(routes, [&](const dist::InboxRoute* one) { return !may_receive(*one, view); });
   if (!routes.empty())
     list_deliveries(dist::InboxMatches::of(view.tenant, std::move(routes)), view);
 }
@@ -35,19 +50,9 @@ std::size_t Dispatch::list_deliveries(const std::shared_ptr<const dist::InboxMat
     return 1;
   }
   std::size_t listed = 0;
-  const dist::InboxMatches::NoLocal* own = nullptr;
-  // For No Local, look for the publisher's own inbox among the matches. This needs a publisher id
-  // that is derived from a client id; such ids have epoch number 0 (mqtt::persistent_epoch).
-  if (publication.info.publisher.epoch.number.value == 0) {
-    const auto found = std::find_if(matches->no_local.begin(), matches->no_local.end(),
-                                    [&](const dist::InboxMatches::NoLocal& one) {
-                                      return one.publisher == publication.info.publisher.epoch;
-                                    });
-    if (found != matches->no_local.end()) own = &*found;
-    if (own != nullptr && !own->instead) {
-      tell_tracer(publication, trace::What::dropped, matches->inboxes[own->inbox].inbox, kNoLocal);
-    }
-  }
+  const dist::InboxMatches::NoLocal* own = matches->own_of(publication.info.publisher.epoch);
+  if (own != nullptr && !own->instead)
+    tell_tracer(publication, trace::What::dropped, matches->inboxes[own->inbox].inbox, kNoLocal);
   const bool to_log = publication.info.qos != QoS::at_most_once;
   for (const bool logged : {true, false}) {
     const bool any = logged ? to_log && matches->reaches(QoS::at_least_once, own)

@@ -74,6 +74,15 @@ struct FeedWait {
   Reservation room{};
 };
 
+/// The limit that an operator has set for the queues of sessions; see inbox::Insert::cap.
+inline queue::Share cap_of(const session::Limits& limits) {
+  queue::Share cap;
+  if (limits.caps_bytes) cap.bytes = limits.max_queued_bytes;
+  if (limits.max_queued_messages != session::Limits::kAnyNumber)
+    cap.messages = limits.max_queued_messages;
+  return cap;
+}
+
 class InboxCalls {
  public:
   using Wait = std::variant<AttachWait, DetachWait, SubscribeWait, UnsubscribeWait, AcceptWait,

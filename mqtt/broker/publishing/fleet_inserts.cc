@@ -16,6 +16,9 @@ constexpr std::size_t kSlicesInFlight = 2;
 constexpr std::size_t kUnansweredSlicesATick = 4;
 constexpr std::size_t kSlicesSortedAtOnce = 16;
 
+/// Ends a wait that stood for no receiver, and so leaves the outcome to their answers.
+const PublishOutcome kNoReceiver{codec::ReasonCode::no_matching_subscribers};
+
 std::size_t waiting_size(const dispatch::InboxDelivery& delivery) {
   return DeferredAck::credit_for(delivery.publication->size_bytes());
 }
@@ -82,7 +85,7 @@ void InboxInserts::send_slices() {
       slices_ = std::make_unique<FleetSlices>(fleet.publication->tenant(), fleet.matches());
     if (!slices_->sort(kSlicesSortedAtOnce * loop_.node.fleet.slice)) return;
     send_slice(fleets_.front());
-    if (slices_->is_done()) parts_.open.answered(end_fleet(fleets_.begin()));
+    if (slices_->is_done()) parts_.open.answered(end_fleet(fleets_.begin()), kNoReceiver);
   }
 }
 
@@ -90,7 +93,11 @@ void InboxInserts::send_slice(Fleet& fleet) {
   send_rest();
   const Message& whole = fleet.message;
   loop_.dispatch.deliver_slice(whole.delivery.publication, slices_->take(loop_.node.fleet.slice));
-  for (const dispatch::InboxDelivery& delivery : loop_.dispatch.take_unlogged()) pass(delivery);
+  for (const dispatch::InboxDelivery& delivery : loop_.dispatch.take_unlogged()) {
+    pass(delivery);
+    parts_.open.await(whole.publish);
+    parts_.open.answered(whole.publish);
+  }
   // Slices are normally paced by the answers to their inserts. A slice with only QoS 0 deliveries
   // gets no answer, so pause after a few such slices.
   if (loop_.dispatch.inserts().empty() && ++unanswered_slices_ % kUnansweredSlicesATick == 0)
@@ -120,7 +127,7 @@ std::uint64_t InboxInserts::end_fleet(std::list<Fleet>::iterator at) {
       continue;
     }
     insert(message);
-    parts_.open.answered(message.publish);
+    parts_.open.answered(message.publish, kNoReceiver);
   }
   return fleet.message.publish;
 }

@@ -28,7 +28,7 @@ std::vector<inbox::Insert::Target> targets_of(const dispatch::InboxDelivery& del
   return targets;
 }
 
-/// A share that no session can reach is left out of the command.
+/// A share that is further away than the session's own limit is left out of the command.
 queue::Share share_for(const Grant& grant, const session::Limits& limits) {
   const queue::Share share = grant.session_share();
   const std::uint64_t most = limits.max_queued_bytes;
@@ -40,7 +40,7 @@ void count_if_full(LoopState& loop, const inbox::Completion::Failure& failure) {
   loop.stats.dropped(mqtt::Drop::inbox_full, failure.target.name.tenant,
                      failure.target.name.client_id, failure.target.qos,
                      "the queue of its session is full: max_queued_messages, max_queued_bytes, or "
-                     "its share of the tenant's room");
+                     "a limit of its tenant");
   loop.workspace.most_affected.add(failure.target.name.tenant, failure.target.name.client_id);
 }
 
@@ -69,6 +69,7 @@ void InboxInserts::send(const Outgoing& outgoing) {
                   {.once = publish.once,
                    .done_below = publish.done_below,
                    .share = share,
+                   .cap = cap_of(limits),
                    .queue = {std::min<std::uint64_t>(limits.max_queued_messages, share.messages),
                              std::min(limits.max_queued_bytes, share.bytes)}}};
   inserts.clear();

@@ -13,6 +13,9 @@ namespace {
 
 /// A full tenant's publish to more sessions than this is refused without asking them.
 constexpr std::size_t kMostAsked = 256;
+/// A session takes its own client's publishes up to this part of its share. A client that repeats a
+/// refused publish after each CONNECT could otherwise never drain it.
+constexpr std::uint64_t kOwnPercent = 112;
 
 }  // namespace
 
@@ -44,12 +47,17 @@ constexpr std::size_t kMostAsked = 256;
     demand.sessions = loop_.node.fleet.above;
     return demand;
   }
+  const auto* own = inboxes_->own_of(publication.info.publisher.epoch);
+  const bool skips_own =
+      own != nullptr && (!own->instead || own->instead->qos == codec::QoS::at_most_once);
+  no_local_ = skips_own ? &inboxes_->inboxes[own->inbox] : nullptr;
   for (const auto& one : inboxes_->inboxes) {
-    if (one.qos == codec::QoS::at_most_once) continue;
+    if (!stores(one)) continue;
     ++demand.sessions;
     demand.more.disk +=
         tenant::key_bytes(one.inbox) + tenant::id_bytes(inboxes_->ids_of(one).size());
   }
+  if (demand.sessions == 0) inboxes_ = nullptr;
   return demand;
 }
 
@@ -115,6 +123,9 @@ Verdict PublishAdmission::judge_transit(const Demand& demand) {
 [[gnu::always_inline]] inline Verdict PublishAdmission::judge_receivers(const Publish& publish,
                                                                         Verdict::Step done) {
   const std::string_view tenant = publish.publication.tenant;
+  if (!loop_.accounts.full_backlogs(tenant).empty()) [[unlikely]] {
+    if (RefusalRef why = refusal_by_backlog(publish)) return Verdict::refuse(std::move(why));
+  }
   Verdict::Step step = Verdict::Step::admit;
   // For a full tenant, each session must be connected, and keep up.
   if (publish.grant.kind == Grant::Kind::passes && inboxes_ != nullptr &&
@@ -132,11 +143,29 @@ Verdict PublishAdmission::judge_transit(const Demand& demand) {
   return parts_.appends.spend_fan_out(publish, queues_);
 }
 
+/// Null unless a session or group that would get the message has reached its share.
+RefusalRef PublishAdmission::refusal_by_backlog(const Publish& publish) const {
+  if (!SKALD_GUARD(budget::Guard::kFullSessionRefuses)) return nullptr;
+  const mqtt::PublicationView& publication = publish.publication;
+  for (const auto& [inbox, percent] : loop_.accounts.full_backlogs(publication.tenant)) {
+    if (queue::is_queue(inbox)) {
+      const std::string id = queue::id_of_inbox(inbox);
+      if (std::ranges::contains(queues_, id, &QueueAppends::Pipeline::id))
+        return refusal_by_share(queue_holder(id));
+    } else if (inboxes_ != nullptr &&
+               (percent >= kOwnPercent || inbox != publish.author.client_id) &&
+               loop_.dispatch.would_store(*inboxes_, inbox, publication)) {
+      return refusal_by_share(session_holder(inbox));
+    }
+  }
+  return nullptr;
+}
+
 bool PublishAdmission::may_ask_sessions(std::string_view tenant) const {
   if (inboxes_->is_fleet() || inboxes_->inboxes.size() > kMostAsked) return false;
   return std::ranges::none_of(inboxes_->inboxes, [&](const auto& one) {
     const inbox::Name name{std::string(tenant), std::string(one.inbox)};
-    return blocked_.contains(inbox::name_hash(name));
+    return stores(one) && blocked_.contains(inbox::name_hash(name));
   });
 }
 
@@ -148,7 +177,7 @@ std::size_t PublishAdmission::ask(const Publish& publish, Verdict::Step step,
     parts_.appends.ask(*queue, [answered] { answered(true); });
   if (step != Verdict::Step::ask_all) return demand.queues;
   for (const auto& one : inboxes_->inboxes) {
-    if (one.qos == codec::QoS::at_most_once) continue;
+    if (!stores(one)) continue;
     const inbox::Name name{std::string(publish.publication.tenant), std::string(one.inbox)};
     const auto take = [this, answered,
                        hash = inbox::name_hash(name)](const inbox::OperationResult& answer) {

@@ -44,12 +44,17 @@ class PublishAdmission {
   Verdict judge_parts(Publish& publish, Demand& copies);
   Verdict judge_transit(const Demand& demand);
   Verdict judge_receivers(const Publish& publish, Verdict::Step done);
+  RefusalRef refusal_by_backlog(const Publish& publish) const;
   bool may_ask_sessions(std::string_view tenant) const;
+  bool stores(const dist::InboxMatches::Inbox& one) const {
+    return one.qos != codec::QoS::at_most_once && &one != no_local_;
+  }
 
   LoopState& loop_;
   const Parts parts_;
   // The result of find_receivers(), valid until the next match. A member saves an allocation.
   const dist::InboxMatches* inboxes_ = nullptr;
+  const dist::InboxMatches::Inbox* no_local_ = nullptr;  // the publisher's, if it stores nothing
   std::vector<QueueAppends::Pipeline*> queues_;
   // Hashes of the sessions that have answered since the last tick that they are absent or behind.
   absl::flat_hash_set<std::uint64_t> blocked_;

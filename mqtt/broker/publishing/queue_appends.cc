@@ -67,9 +67,15 @@ RefusalRef refusal_by_role(const Author& author) {
 
 }  // namespace
 
+std::uint64_t QueueAppends::group_bytes() const {
+  if (group_bytes_ != 0) return group_bytes_;
+  return allows(loop_.node.shared.level(), Feature::kept_backlogs) ? queue::kNoCap
+                                                                   : queue::kUsualGroupBytes;
+}
+
 queue::Append QueueAppends::begin(std::uint64_t route) const {
   return {.route = route,
-          .group_bytes = group_bytes_,
+          .group_bytes = group_bytes(),
           .timeout_ms = loop_.node.options.mqtt.receiver_timeout_ms()};
 }
 
@@ -94,7 +100,7 @@ QueueAppends::Pipeline& QueueAppends::pipeline_of(const mqtt::PublicationView& p
     made->kind = queue::kind_of(queue.queue);
     made->partition = partition;
     made->memory = &memory_.of(tenant);
-    made->room = own_part(queue.declared ? UINT64_MAX : group_bytes_ / 4);
+    made->room = own_part(queue.declared ? UINT64_MAX : first_room());
     at = pipelines_.try_emplace({partition, made->tenant, made->id}, std::move(made)).first;
   }
   Pipeline& pipeline = *(last_ = at->second.get());
@@ -115,6 +121,7 @@ bool QueueAppends::Pipeline::takes(std::uint64_t bytes, std::uint64_t more,
   const std::uint64_t size = fill->bytes + more;
   if (size + bytes > fill->max_bytes) return !refuses;  // one that drops grows no further
   return grant.covers(kind, size, fill->messages) ||
+         (fill->is_forgotten && grant.kind != Grant::Kind::passes) ||  // it will be cut off
          (fill->has_consumers && kind != queue::Kind::delayed && size < queue::kPassingBytes) ||
          !SKALD_GUARD(budget::Guard::kQueueShare);
 }
@@ -445,8 +452,7 @@ void QueueAppends::answered(const Block& block, const Answer& answer) {
   if (--pipeline.calls == 0 && pipeline.messages.empty()) pipeline.is_in_line = false;
   pipeline.on_way -= block.bytes;
   pipeline.memory->remove(block.bytes);
-  pipeline.room =
-      own_part(answer.result == Answer::Result::done ? answer.amount : group_bytes_ / 4);
+  pipeline.room = own_part(answer.result == Answer::Result::done ? answer.amount : first_room());
   const auto lacks_room = [&block](std::uint32_t i) {
     return i < block.messages.size() && !block.messages[i].by_role;
   };

@@ -133,6 +133,8 @@ class QueueAppends final : public ReceiverKind {
   };
 
   bool leaves_out(const Publish& publish, const dist::QueueReceiver& queue) const;
+  std::uint64_t group_bytes() const;
+  std::uint64_t first_room() const { return queue::paced_bytes(group_bytes()) / 4; }
   std::uint64_t own_part(std::uint64_t room) const;
   void add(Pipeline& pipeline, const Outgoing& outgoing, std::size_t earlier);
   void add_copy(Pipeline& pipeline, Publish& publish);
@@ -152,8 +154,8 @@ class QueueAppends final : public ReceiverKind {
   OpenPublishes& open_;
   StoredLimits& limits_;
   AppendLines lines_{calls_};
-  std::uint64_t group_bytes_ = 0;
-  mqtt::TimeMs sweep_ms_ = 0;  // when tick() next looks at all pipelines
+  std::uint64_t group_bytes_ = 0;  // 0: not set
+  mqtt::TimeMs sweep_ms_ = 0;      // when tick() next looks at all pipelines
   // The state for each queue, by partition, tenant and id. Each key points into its Pipeline.
   std::map<std::tuple<std::uint32_t, std::string_view, std::string_view>, std::unique_ptr<Pipeline>>
       pipelines_;

@@ -14,6 +14,8 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "mqtt/access/tenant/write_pace.h"
 #include "mqtt/broker/interface/node.h"
@@ -84,6 +86,10 @@ class StorageAccounts {
   /// bytes. Returns the refusal by that limit, or null. Requires: `per_second` > 0.
   RefusalRef spend_of_user(const auth::Identity& author, std::uint64_t bytes,
                            std::uint64_t per_second);
+  /// The tenant's sessions and groups that have reached their share. Only for `receivers`.
+  const std::vector<tenant::Room::Full>& full_backlogs(std::string_view tenant) {
+    return of(tenant).rooms[std::to_underlying(tenant::Place::inboxes)].full;
+  }
   tenant::Amount under_way(std::string_view tenant) { return of(tenant).under_way.cost; }
 
   // -- requests: sessions, filters and answers to direct messages

@@ -182,6 +182,7 @@ void Attachments::submit(Connection& connection, std::optional<RangeId> admitted
     attach.mount = inbox::name_hash({}, session.mount_point()) | 1;
   attach.expiry_s = session.requested_expiry_s(session.limits());
   attach.reach = session.window_to_come();
+  attach.asks_for_expiry = session.is_v5() || session.limits().has_v3_expiry;
   attach.will = session.will(tenant);
   if (has_presence(connection))
     attach.presence = presence_of(connection, loop_.node.options.node.name);

@@ -114,6 +114,11 @@ void InboxReplica::tick() {
     load_.on_applied(operations, service_.node().now_us());
     out_.operations += operations;
   }
+  if (allows(range().descriptor().level, Feature::kept_backlogs)) {
+    auto due =
+        backlogs_.step(inbox_of(range()), service_.store().wall_ms(), range().leads_up_to_date());
+    if (found_.empty()) found_ = std::move(due);
+  }
   if (!range().leads_up_to_date()) {
     leads_ = false;
     expiry_search_ = {};

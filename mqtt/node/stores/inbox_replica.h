@@ -19,6 +19,7 @@
 #include "kv/host/replica.h"
 #include "kv/range/load.h"
 #include "mqtt/broker/interface/messages.h"
+#include "mqtt/node/stores/backlog_review.h"
 #include "mqtt/node/stores/backup_pause.h"
 #include "mqtt/node/stores/expiry_search.h"
 #include "mqtt/node/stores/member_review.h"
@@ -86,6 +87,7 @@ class InboxReplica final : public host::Replica {
   }
   void end_pause() { pause_.end(); }
   tenant::Amount cost() const { return usage_.cost(); }
+  std::vector<problem::Symptom> take_symptoms() { return backlogs_.take_symptoms(); }
   range::LoadReport load() {
     return load_.report(range().descriptor().boundary, service_.node().now_us());
   }
@@ -100,7 +102,10 @@ class InboxReplica final : public host::Replica {
   void effect(std::string_view ticket) override;
   std::string_view bulk_prefix(std::string_view key) const override;
   void uncompress(std::string_view key, std::string& value) const override;
-  void gone() override { usage_.take_back(); }
+  void gone() override {
+    usage_.take_back();
+    backlogs_.take_back();
+  }
 
   inbox::Deliver::Leader last_led();
   std::uint64_t next_sweep_us();
@@ -120,9 +125,10 @@ class InboxReplica final : public host::Replica {
   BackupPause pause_;
   ExpirySearch expiry_search_;
   MemberReview members_;
+  BacklogReview backlogs_{service_.node().budgets()};
   range::LoadMeter load_{Random(id().value)};
   bool proposing_ = false;
-  std::vector<inbox::Operation> found_;  // by those two, for the next proposals
+  std::vector<inbox::Operation> found_;  // by those three, for the next proposals
   bool leads_ = false;                   // whether this replica led at the last repeat()
   raft::Term led_term_ = 0;              // in which it led at the last applied(); 0: it did not
   raft::Term last_led_term_ = 0;         // the latest in which it is known to have led

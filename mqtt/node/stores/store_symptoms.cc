@@ -61,16 +61,18 @@ std::vector<problem::Symptom> StoreSymptoms::look(const config::Options& options
   std::erase_if(samples_, [&](const auto& one) {
     return store.now_ms() > one.second.at_ms + kSampleLastsMs;
   });
+  std::vector<problem::Symptom> all;
   for (const auto& [id, replica] : store.replicas()) {
     if (const auto& halted = replica->range().halted()) {
       symptoms_.add(problem::Kind::replica_halted, {}, hex_id(id.value),
                     store.options().name + ": " + halted->message);
     }
-    if (service_.kind() == StoreKind::inbox && replica->has_machine())
-      look_at(static_cast<InboxReplica&>(*replica), options);
+    if (service_.kind() != StoreKind::inbox || !replica->has_machine()) continue;
+    look_at(static_cast<InboxReplica&>(*replica), options);
+    all.append_range(static_cast<InboxReplica&>(*replica).take_symptoms());
   }
   add_sizes(totals);
-  std::vector<problem::Symptom> all = symptoms_.take();
+  all.append_range(symptoms_.take());
   if (InboxPeers* peers = service_.sessions())
     std::ranges::move(peers->take_symptoms(), std::back_inserter(all));
   return all;

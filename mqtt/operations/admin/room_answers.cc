@@ -61,8 +61,10 @@ void add_holder_shares(RoomUsage& usage, const Node& node) {
     if (one.kind == "births") one.used_percent = used(one.bytes, room.memory);
     if (one.kind != "session" || !limits_of) continue;
     const session::Limits limits = limits_of(one.tenant);
-    one.used_percent = std::max({one.used_percent, percent_of(one.bytes, limits.max_queued_bytes),
-                                 percent_of(one.messages, limits.max_queued_messages)});
+    const bool caps = limits.caps_bytes || !allows(node.level(), Feature::kept_backlogs);
+    one.used_percent =
+        std::max({one.used_percent, caps ? percent_of(one.bytes, limits.max_queued_bytes) : 0,
+                  percent_of(one.messages, limits.max_queued_messages)});
   }
 }
 

@@ -129,6 +129,13 @@ class InboxMatches {
   std::span<const std::uint32_t> ids_of(const Inbox& inbox) const {
     return std::span(ids_).subspan(inbox.first_id, inbox.ids);
   }
+  /// The entry in no_local of the session that publishes with this id; null if it has none.
+  const NoLocal* own_of(LivenessEpoch publisher) const {
+    for (const NoLocal& one : no_local) {
+      if (one.publisher == publisher) return &one;
+    }
+    return nullptr;
+  }
   /// True if any inbox is granted this QoS, treating QoS 1 and 2 as the same. `own` is the
   /// publisher's entry in no_local, or null if it has none.
   bool reaches(codec::QoS qos, const NoLocal* own) const;

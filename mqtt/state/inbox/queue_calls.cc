@@ -1,6 +1,7 @@
 // Forwards operations to queues and streams. These use the same incarnation counter and outbox as
 // the range's sessions.
 
+#include "config/base/release.h"
 #include "mqtt/state/inbox/state_machine.h"
 #include "mqtt/state/queue/codec.h"
 
@@ -30,7 +31,7 @@ void StateMachine::run(Work& work, const QueueCall& call) {
                                      ? streams_.append(step, address, *append)
                                      : queues_.apply(step, address, call.operation);
     if (answer.result == queue::Answer::Result::invalid) ++invalid_;
-    if (answer.fill && !answer.refuses &&
+    if (answer.fill && !answer.refuses && allows(step.level, Feature::kept_backlogs) &&
         queue::is_large(answer.fill->bytes, answer.fill->messages))
       note_large(found.key);
     // Other answers are mostly short enough to need no allocation.

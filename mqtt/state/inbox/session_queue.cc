@@ -253,7 +253,9 @@ Seq StateMachine::enqueue(Work& work, Session& session, const Insert::Target& ta
   if (counts) {
     ++traffic.counted_messages;
     traffic.counted_bytes += bytes;
-    if (queue::is_large(traffic.counted_bytes, traffic.counted_messages)) note_large(session.key());
+    if (queue::is_large(traffic.counted_bytes, traffic.counted_messages) &&
+        allows(work.context.level, Feature::kept_backlogs))
+      note_large(session.key());
   }
   ++inbox.usage->inserted;
   count_message(session, seq, queued, target.subscription_ids.size());

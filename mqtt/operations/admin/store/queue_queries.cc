@@ -57,7 +57,11 @@ std::string each_queue(host::Store& store, const std::string& resume,
 }
 
 QueueInfo describe_queue(host::Store& store, const LedQueue& one) {
-  const queue::Settings& settings = one.state->header().settings;
+  queue::Settings settings = one.state->header().settings;
+  if (settings.max_bytes == queue::kNoCap) {
+    settings.max_bytes = 0;
+    settings.when_full = queue::WhenFull::refuse;
+  }
   const queue::Backlog& backlog = one.state->backlog();
   QueueInfo info{
       .tenant = *one.tenant,

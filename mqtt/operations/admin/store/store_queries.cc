@@ -39,7 +39,7 @@ ClientInfo describe_stored(const inbox::Session& session, WallTime wall) {
   info.persistent = true;
   info.since_ms = session.online() ? 0 : wall.of(session.left_ms);
   info.last_reason = inbox::word_for(session.reason);
-  info.expires_s = session.expiry_s;
+  info.expires_s = session.inbox->idle.is_overdue ? inbox::kNeverExpires : session.expiry_s;
   info.subscriptions = session.inbox->subscriptions.size();
   info.queued = session.inbox->traffic().messages.size();
   info.queued_bytes = session.inbox->traffic().counted_bytes;
