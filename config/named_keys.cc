@@ -144,7 +144,7 @@ constexpr Key kNamedKeys[] = {
   {"stream", "filter", in_stream<&StreamOptions::filter>, 0, kMaxQueueFilterBytes, "",
    "topic filter of the messages that it keeps", {}, kReload},
   {"stream", "max_bytes", in_stream<&StreamOptions::max_bytes>, kMinQueueBytes, kMaxStreamBytes,
-   "bytes", "size beyond which the oldest messages are erased; each partition has an equal part",
+   "bytes", "size of all partitions, beyond which the largest ones erase their oldest messages",
    {}, kReload},
   {"stream", "max_age_s", in_stream<&StreamOptions::max_age_s>, 0, 4'294'967'295, "s",
    "older messages are erased, up to a sixteenth of this time late; 0 = no limit", {}, kReload},

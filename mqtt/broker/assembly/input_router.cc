@@ -38,6 +38,7 @@ void InputRouter::on_inbox_batch(const InboxBatch& inbox_batch) {
   for (const auto& [range, one] : inbox_batch.reroutes) parts_.intents.reroute(range, one);
   for (const auto& [range, one] : inbox_batch.resignations) parts_.intents.resign(range, one);
   for (const auto& [range, one] : inbox_batch.streams) parts_.streams.spread(range, one);
+  for (const auto& [name, one] : inbox_batch.unweighed) parts_.streams.weigh(name, one);
   for (const inbox::StreamAnswer& one : inbox_batch.fetched) parts_.fetches.hear(one);
   for (const inbox::Name& name : inbox_batch.swept)
     loop_.tell_tracer(trace::What::dropped, name.tenant, {}, name.client_id,

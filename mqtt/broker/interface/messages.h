@@ -88,12 +88,14 @@ struct InboxBatch {
   std::vector<inbox::Name> swept{};  // for traces: sessions whose expired messages were dropped
   std::vector<std::pair<RangeId, stream::Changed>> streams{};
   std::vector<inbox::StreamAnswer> fetched{};  // one for each inbox::StreamQuestion
+  /// Partitions whose stream may exceed its max_bytes; see DeclaredStreams::weigh().
+  std::vector<std::pair<inbox::Name, stream::Declaration>> unweighed{};
 
   bool empty() const {
     return deliveries.empty() && evictions.empty() && settled.empty() && waiting.empty() &&
            wills.empty() && ranges.empty() && claims.empty() && transfers.empty() &&
            reroutes.empty() && resignations.empty() && events.empty() && swept.empty() &&
-           streams.empty() && fetched.empty();
+           streams.empty() && fetched.empty() && unweighed.empty();
   }
 };
 /// Broker or route keeper -> inbox store: reports finished intents, so that they are not repeated.

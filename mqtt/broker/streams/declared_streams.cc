@@ -135,6 +135,35 @@ void DeclaredStreams::finish(const Name& name, const stream::Answer& answer, std
   spread(name, answer.declaration, [told, words = std::move(words)] { told(words); });
 }
 
+// -- the size
+
+void DeclaredStreams::weigh(const inbox::Name& partition, const stream::Declaration& declared) {
+  if (!allows(loop_.node.shared.level(), Feature::stream_pool)) return;
+  const Name name{partition.tenant,
+                  std::string(stream::partition_named(partition.client_id)->stream)};
+  if (const auto [open, is_new] = weighing_.try_emplace(name); !is_new) {
+    if (declared.version > open->second.version) open->second = declared;
+    return;
+  }
+  const auto sizes = std::make_shared<std::vector<std::uint64_t>>(declared.settings.partitions);
+  const auto one =
+      QueueCalls::after(sizes->size(), [this, partition, name, sizes, version = declared.version,
+                                        most = declared.settings.limits.max_bytes] {
+        const stream::Shrink shrink{version, stream::ceiling_of(*sizes, most)};
+        for (std::uint32_t i = 0; i < sizes->size(); ++i) {
+          if ((*sizes)[i] > shrink.bytes) call(name, i, shrink, [](const stream::Answer&) {});
+        }
+        const stream::Declaration next = std::move(weighing_.extract(name).mapped());
+        if (next.version != 0) weigh(partition, next);
+      });
+  for (std::uint32_t i = 0; i < sizes->size(); ++i) {
+    call(name, i, stream::Shrink{}, [sizes, i, one](const stream::Answer& answer) {
+      (*sizes)[i] = answer.bytes;
+      one();
+    });
+  }
+}
+
 // -- definitions
 
 void DeclaredStreams::describe(const std::string& tenant, const std::string& name,

@@ -1,5 +1,5 @@
 // Declares the streams that operators define, carries out their other commands, and takes each
-// change to the partitions and the routes.
+// change to the partitions and the routes. It also keeps the sum of the partitions within max_bytes.
 //
 // A part of the loop's broker; see Declarations. A stream gets its routes only when all partitions
 // know it, and loses them first. So a route never leads to a partition that is still missing. Each
@@ -7,6 +7,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <string>
 
 #include "mqtt/broker/queues/declarations.h"
@@ -34,6 +35,9 @@ class DeclaredStreams {
 
   /// Carries out an intent of a partition that this node leads.
   void spread(RangeId range, const stream::Changed& changed);
+  /// Asks all partitions of this one's stream for their sizes, and shrinks the largest if the sum is
+  /// too high. Several nodes may do so at once, because they find about the same size.
+  void weigh(const inbox::Name& partition, const stream::Declaration& declared);
 
   // For DeclaredStates. These bypass the tenant's limits, as the node's file does.
   void describe(const std::string& tenant, const std::string& name, Declarations::Described done);
@@ -44,6 +48,8 @@ class DeclaredStreams {
   struct Name {
     std::string tenant;
     std::string stream;
+
+    auto operator<=>(const Name&) const = default;
   };
   using Answered = std::function<void(const stream::Answer&)>;
 
@@ -63,6 +69,8 @@ class DeclaredStreams {
   InboxCalls& inbox_;
   QueueCalls& calls_;
   Declarations declarations_{loop_, "stream"};
+  /// The streams that are being weighed. With a version, they must be weighed again afterwards.
+  std::map<Name, stream::Declaration> weighing_;
 };
 
 }  // namespace skald::broker

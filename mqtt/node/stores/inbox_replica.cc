@@ -41,6 +41,12 @@ void InboxReplica::applied() {
   if (!swept.sessions.empty() && range().leads_up_to_date() && service_.epoch().number) {
     for (inbox::Name& name : swept.sessions) out_.batches[0].swept.push_back(std::move(name));
   }
+  if (range().leads_up_to_date() && service_.epoch().number) {
+    for (const std::string& prefix : machine.take_unweighed()) {
+      if (const stream::Partition* const one = machine.streams().find(prefix))
+        out_.batches[0].unweighed.emplace_back(inbox::name_of(prefix), one->declaration());
+    }
+  }
   usage_.tell_tenants(machine, range().leads_up_to_date());
   // Only the leader counts drops, so that the cluster counts each once. The first commands that it
   // applies are those of earlier terms, such as a replayed log, and have been counted before.

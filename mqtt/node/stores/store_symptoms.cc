@@ -123,7 +123,7 @@ void StoreSymptoms::look_at(InboxReplica& replica, const config::Options& option
     const std::uint64_t kept_ms = now_ms - std::min(now_ms, one.front().stamp_ms);
     symptoms_.add(problem::Kind::stream_flooded, tenant, one.stream(),
                   "the topic " + problem::shown(topic) + " fills partition " +
-                      std::to_string(one.index()) + ", whose " + size_text(one.max_bytes()) +
+                      std::to_string(one.index()) + ", whose " + size_text(one.bytes()) +
                       " now reach back only " + duration_text(kept_ms / 1000));
   }
 }

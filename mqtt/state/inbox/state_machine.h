@@ -142,6 +142,7 @@ class StateMachine {
   const stream::Machine& streams() const { return streams_; }
   /// See stream::Machine::take_grown().
   std::set<std::string> take_grown() { return streams_.take_grown(); }
+  std::set<std::string> take_unweighed() { return streams_.take_unweighed(); }
 
   /// The messages that wait for one persistent session or shared group.
   struct Backlog {

@@ -59,6 +59,7 @@ void Machine::write_off(std::string_view tenant) {
 }
 
 void Machine::finish(Step& step, Entry& entry) {
+  if (!entry.is_journal) entry.partition.join_pool(step);
   const bool stays = entry.partition.retain(step);
   count(entry, stays);
   if (!stays) entries_.erase(entries_.find(entry.partition.prefix()));
@@ -87,6 +88,11 @@ void Machine::count(Entry& entry, bool stays) {
         : void(flooded_.erase(partition.prefix()));
   }
   entry.counted = now;
+  const std::pair state(partition.declaration().version, partition.log().open().first_block);
+  if (!stays) unweighed_.erase(partition.prefix());
+  if (stays && settings.partitions > 1 && partition.header().allowance != 0 && now.bytes > 0 &&
+      std::exchange(entry.weighed, state) != state)
+    unweighed_.insert(partition.prefix());
   const auto plan = [&](Schedule& all, std::optional<std::uint64_t>& planned_ms,
                         std::optional<std::uint64_t> due_ms) {
     if (!stays) due_ms.reset();

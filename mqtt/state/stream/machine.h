@@ -75,6 +75,9 @@ class Machine {
   tenant::Tallies<Usage>& tallies() { return usages_; }
   /// The prefixes of the partitions that have got messages since the last call.
   std::set<std::string> take_grown() { return std::exchange(grown_, {}); }
+  /// Likewise, those that have begun a chunk or taken a version, so that their stream may now exceed
+  /// its max_bytes. A follower leaves them here, in case it comes to lead.
+  std::set<std::string> take_unweighed() { return std::exchange(unweighed_, {}); }
   const queue::RecentNumbers& recent() const { return recent_; }
 
  private:
@@ -86,9 +89,10 @@ class Machine {
     const bool is_journal = tenant == kJournalTenant;
     Partition partition;
     bool is_written_off = false;
-    Usage counted;                         // its contribution to usages_
-    std::optional<std::uint64_t> due_ms;   // its key in due_
-    std::optional<std::uint64_t> trim_ms;  // the same for trims_
+    Usage counted;                                    // its contribution to usages_
+    std::optional<std::uint64_t> due_ms;              // its key in due_
+    std::optional<std::uint64_t> trim_ms;             // the same for trims_
+    std::pair<std::uint64_t, std::uint64_t> weighed;  // its version and open chunk; see unweighed_
   };
 
   Entry* entry_of(const Address& address);
@@ -103,6 +107,7 @@ class Machine {
   tenant::Tallies<Usage> usages_;
   std::map<std::string, std::string> flooded_;
   std::set<std::string> grown_;
+  std::set<std::string> unweighed_;
 };
 
 }  // namespace skald::stream

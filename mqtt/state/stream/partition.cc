@@ -3,6 +3,7 @@
 #include <array>
 #include <variant>
 
+#include "config/base/release.h"
 #include "mqtt/protocol/publication_codec.h"
 
 namespace skald::stream {
@@ -51,7 +52,7 @@ void Partition::store(Step& step, const queue::Intake& intake) {
     keys[i] = layout.key_of(message.topic).indexed();
     flood_.add(keys[i], intake.heads[i].bytes);
   }
-  flood_.end_block(keys[intake.heads.size() - 1], message.topic, max_bytes());
+  flood_.end_block(keys[intake.heads.size() - 1], message.topic, equal_part());
   log_.append(step, intake.block, std::span(keys).first(intake.heads.size()));
 }
 
@@ -59,6 +60,11 @@ Answer Partition::apply(Step& step, const Operation& operation) {
   if (const auto* cut = std::get_if<Trim>(&operation)) {
     trim(step, *cut);
     return {};
+  }
+  if (const auto* shrink = std::get_if<Shrink>(&operation)) {
+    if (header_.allowance != 0 && shrink->version == declaration().version)
+      allow(step, std::max<std::uint64_t>(shrink->bytes, 1));
+    return {.bytes = bytes()};
   }
   const auto* told = std::get_if<Follow>(&operation);
   if ((told == nullptr) != (index_ == 0)) return {Answer::Result::invalid};
@@ -120,6 +126,16 @@ void Partition::write_header(Step& step) const {
 
 // -- retention
 
+void Partition::allow(Step& step, std::uint64_t bytes) {
+  if (std::exchange(header_.allowance, bytes) != bytes) write_header(step);
+}
+
+void Partition::join_pool(Step& step) {
+  if (header_.allowance == 0 && declaration().is_alive() &&
+      allows(step.level, Feature::stream_pool))
+    allow(step, Header::kWholeStream);
+}
+
 Cut Partition::front() const {
   const Chunk& oldest = log_.chunks().front();
   return header_.cut.block > oldest.first_block
@@ -161,11 +177,9 @@ std::optional<std::uint64_t> Partition::next_due_ms() const {
     return header_.changed_ms + kKeepDeletedMs;
   }
   const Chunk& oldest = log_.chunks().front();
-  // The newest chunk stays, even if one message alone exceeds the limit.
-  const bool is_too_large = bytes() > max_bytes() && oldest.end() < log_.end();
   const bool is_needed =
       may_trim() && log_.bytes() - oldest.bytes < max_bytes() - max_bytes() / kLeastChunks;
-  if ((is_too_large && !is_needed) || oldest.end() <= header_.kept_from) return 0;
+  if ((is_too_large() && !is_needed) || oldest.end() <= header_.kept_from) return 0;
   if (max_age_ms() == 0) return std::nullopt;
   return oldest.last_ms + max_age_ms();
 }
@@ -182,6 +196,9 @@ bool Partition::retain(Step& step) {
     if (bytes() > max_bytes()) flood_.erased(front().stamp_ms, step.now_ms);
     log_.erase_oldest(step, front());
   }
+  // A Shrink holds only once, because the other partitions may get smaller, too.
+  if (header_.allowance != 0 && !is_too_large() && next_trim_ms() != 0)
+    allow(step, Header::kWholeStream);
   return true;
 }
 

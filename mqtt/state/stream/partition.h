@@ -1,9 +1,12 @@
 // One partition of a stream: the operations on it (types.h), and its retention.
 //
 // Owned by the stream machine (machine.h). Retention erases whole chunks. A chunk holds at most a
-// sixteenth of the partition's bytes and of its time. So a full partition has 15/16 of its size,
-// and a message may outlast max_age_s by a sixteenth. A chunk that was made for higher limits is
-// too large for that, so the leader cuts it by Trims.
+// sixteenth of the partition's time, and of an equal part of max_bytes. So a full stream has 15/16
+// of its size, and a message may outlast max_age_s by a sixteenth. A chunk that was made for higher
+// limits is too large for that, so the leader cuts it by Trims.
+//
+// A partition does not know the sizes of the others. By itself it erases only what exceeds the
+// whole max_bytes. A loop adds up the sizes, and sends a Shrink to the largest ones.
 #pragma once
 
 #include <optional>
@@ -35,6 +38,8 @@ class Partition {
   void blank(Step& step, const queue::Blank& blank);
   /// Takes a newer version of its stream.
   void follow(Step& step, const Declaration& next);
+  /// Lets it use all of max_bytes instead of an equal part, if the level allows that.
+  void join_pool(Step& step);
   /// Erases what is due, while the command has room for it. Returns false if no record is left.
   bool retain(Step& step);
   /// The time from which retain() has work; 0 means at once.
@@ -58,9 +63,11 @@ class Partition {
   std::uint64_t messages() const { return log_.messages_from(first()); }
   std::uint64_t bytes() const { return log_.bytes() - front().bytes; }
   std::uint64_t max_age_ms() const { return 1000ULL * declaration().settings.limits.max_age_s; }
-  /// Its part of the stream's max_bytes.
+  /// The size above which it erases now.
   std::uint64_t max_bytes() const {
-    return declaration().settings.limits.max_bytes / declaration().settings.partitions;
+    return header_.allowance == 0
+               ? equal_part()
+               : std::min(header_.allowance, declaration().settings.limits.max_bytes);
   }
 
  private:
@@ -69,6 +76,14 @@ class Partition {
   void write_header(Step& step) const;
   void trim(Step& step, const Trim& trim);
   bool may_trim() const;
+  void allow(Step& step, std::uint64_t bytes);
+  std::uint64_t equal_part() const {
+    return declaration().settings.limits.max_bytes / declaration().settings.partitions;
+  }
+  /// The newest chunk stays, even if one message alone exceeds the limit.
+  bool is_too_large() const {
+    return bytes() > max_bytes() && log_.chunks().front().end() < log_.end();
+  }
 
   const std::string prefix_;
   const std::string stream_;

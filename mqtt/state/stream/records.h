@@ -128,18 +128,24 @@ struct Header {
   Offset gap_from = 0;
   Offset gap_to = 0;
   std::uint64_t blanks = 0;  ///< the number of applied queue::Blanks
+  /// The size to which a Shrink is taking the partition, or else kWholeStream. 0: it has an equal
+  /// part of max_bytes, as below level 5 and in the journal.
+  std::uint64_t allowance = 0;
+  static constexpr std::uint64_t kWholeStream = UINT64_MAX;
 
   /// Takes a newer version. `end` is the end of the partition's log.
   void follow(const Declaration& next, Offset end, std::uint64_t now_ms) {
     if (next.is_deleted || next.birth != declaration.birth || next.purges != declaration.purges)
       kept_from = end;
     if (next.birth != declaration.birth) refused = dropped = 0;
+    if (allowance != 0) allowance = kWholeStream;
     declaration = next;
     changed_ms = now_ms;
   }
   void fields(auto& f) {
     f(declaration, kept_from, changed_ms, refused, dropped);
     if (f.since(3)) f(resized_at, cut, gap_from, gap_to, blanks);
+    if (f.since(5)) f(allowance);
   }
 };
 

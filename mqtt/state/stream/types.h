@@ -73,7 +73,7 @@ struct Declaration {
   }
 };
 
-// -- operations. All but Follow and Trim go to partition 0.
+// -- operations. All but Follow, Trim and Shrink go to partition 0.
 
 struct Declare {
   Settings settings;
@@ -122,8 +122,17 @@ struct Trim {
   void fields(auto& f) { f(version, cut); }
 };
 
+/// Erases the oldest messages until the partition has at most `bytes`, unless the stream has changed
+/// since `version`. With version 0, it only asks for Answer::bytes. From level 5 on.
+struct Shrink {
+  std::uint64_t version = 0;
+  std::uint64_t bytes = 0;
+
+  void fields(auto& f) { f(version, bytes); }
+};
+
 /// The variant index is stored in the log, so add new operations only at the end.
-using Operation = std::variant<Declare, Change, Purge, Delete, Follow, Trim>;
+using Operation = std::variant<Declare, Change, Purge, Delete, Follow, Trim, Shrink>;
 
 struct Answer {
   enum class Result : std::uint8_t {
@@ -139,8 +148,12 @@ struct Answer {
 
   Result result = Result::done;
   Declaration declaration{};  ///< as it is now
+  std::uint64_t bytes = 0;    ///< for Shrink: the size of the partition before it
 
-  void fields(auto& f) { f(result, declaration); }
+  void fields(auto& f) {
+    f(result, declaration);
+    if (f.since(5)) f(bytes);
+  }
 };
 
 /// The intent to take a version to the other partitions and to the routes.
