@@ -1,4 +1,4 @@
-// The drops that stores, bridges and sinks have counted, until the monitor takes them.
+// The drops that stores and bridges have counted, until the monitor takes them.
 #pragma once
 
 #include <mutex>

@@ -137,14 +137,12 @@ def test_any_node_skips_just_the_message_that_blocks():
 
 
 @OWN
-def test_lines_go_again_after_an_outage_and_messages_without_fields_are_shown():
+def test_lines_go_again_after_an_outage():
     target = fresh(Http)
     with Sinking(target, type="influxdb", url=target.keys["url"].replace("/in", "/write"),
                  resend_s=600) as node:
-        send(node, [b'{"celsius":21.5}', b"ON"])
-        node.until(delivered=1, without_fields=1, lag_messages=0)
-        shown = node.ctl("sinks")
-        check('without a field are not written: 1, the last on "in/1"' in shown, shown)
+        send(node, [b'{"celsius":21.5}'])
+        node.until(delivered=1, lag_messages=0)
         target.kill()
         target.start()
         node.until(resent=1, delivered=1)

@@ -17,6 +17,8 @@ BOOST_AUTO_TEST_CASE(cbor_has_the_values_of_rfc_8949) {
       {"3bffffffffffffffff", "-18446744073709551616"},
       {"38ff", "-256"},
       {"c249010000000000000000", "18446744073709551616"},
+      {"c349010000000000000000", "-18446744073709551617"},
+      {"c482211b0020000000000003", "9007199254740995e-2"},
       {"f93e00", "1.5"},
       {"fa41aa6666", "21.3"},
       {"f97e00", "null"},
@@ -30,7 +32,7 @@ BOOST_AUTO_TEST_CASE(cbor_has_the_values_of_rfc_8949) {
       {"bf61610161629f0203ffff", R"({"a":1,"b":[2,3]})"}};
   for (const auto& [hex, json] : examples) BOOST_TEST(said(cbor_json(*from_hex(hex))) == json);
   for (const char* hex :
-       {"", "0101", "8201", "ff", "81ff", "a18001", "6261", "5f6161ff", "bf01ff", "c48101"})
+       {"", "0101", "8201", "ff", "81ff", "a18001", "6261", "5f6161ff", "bf01ff", "c48101", "61ff"})
     BOOST_TEST(!cbor_json(*from_hex(hex)), hex);
   BOOST_TEST(cbor_json(std::string(32, '\x81') + '\1').ok());
   BOOST_TEST(!cbor_json(std::string(33, '\x81') + '\1'));

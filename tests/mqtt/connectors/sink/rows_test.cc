@@ -235,6 +235,7 @@ BOOST_AUTO_TEST_CASE(sparkplug_integers_are_cut_to_their_width_and_nesting_ends)
   BOOST_TEST(metric(2, 10, 0xFFFF'FFFB) == "-5");
   for (const std::uint64_t bits : {251U, 65531U, 0xFFFF'FFFBU})
     BOOST_TEST(metric(0, 10, bits).starts_with("dead: an integer has no type"));
+  BOOST_TEST(metric(2, 10, 70000).starts_with("dead: a value does not fit"));
   BOOST_TEST(metric(0, 10, 1450) == "1450");
   BOOST_TEST(metric(7, 10, 0xFFFF'FFFB) == "4294967291");
   BOOST_TEST(metric(7, 11, 7) == "7");
@@ -280,11 +281,31 @@ BOOST_AUTO_TEST_CASE(numbers_and_booleans_become_float_fields) {
   BOOST_TEST(lines("021.50\r\n") == "mqtt,topic=t value=21.5 T");
   BOOST_TEST(lines("{\"a\":1}\0"s) == "mqtt,topic=t a=1 T");
   BOOST_TEST(lines(R"({"a":{"b":[true,null,"x",1e5]},"c":1e999,"d":"21"})") ==
-             "mqtt,topic=t a_b_0=1,a_b_3=100000 T");
-  for (const char* flaw : {"NaN", "-inf", "\"\xb0\"", "\"\\u0000\"", "\"\t\""})
-    BOOST_TEST(lines("\xEF\xBB\xBF{\"a\":"s + flaw + ",\"b\":1}") == "mqtt,topic=t b=1 T", flaw);
-  for (const char* payload : {"ON", "nan", "", "{}", R"({"a":"x"})", "\xff"})
-    BOOST_TEST(lines(payload) == "");
+             R"(mqtt,topic=t a_b_0=1,a_b_2_text="x",a_b_3=100000,c_text="1e999",d_text="21" T)");
+}
+
+BOOST_AUTO_TEST_CASE(a_value_that_no_float_can_hold_has_a_field_of_its_own) {
+  const std::pair<std::string, std::string> cases[] = {
+      {"ON", R"(value_text="ON")"},
+      {"ON\0"s, R"(value_text="ON")"},
+      {"\xff\0"s, R"(value_base64="/wA=")"},
+      {"nan", R"(value_text="nan")"},
+      {"\xEF\xBB\xBF{\"a\":-inf}", R"(a_text="-inf")"},
+      {"{\"a\":\"\xb0\"}", R"(a_base64="sA==")"},
+      {R"({"a":"\u0000"})", R"(a_base64="AA==")"},
+      {R"({"a":"\n"})", R"(a_base64="Cg==")"},
+      {"9007199254740992", "value=9007199254740992"},
+      {"-21.300000000000001", "value=-21.3"},
+      {"0.000000000000000000", "value=0"},
+      {"9007199254740993", R"(value=9007199254740992,value_text="9007199254740993")"},
+      {"0.10000000000000000001", R"(value=0.1,value_text="0.10000000000000000001")"}};
+  for (const auto& [payload, fields] : cases)
+    BOOST_TEST(lines(payload) == "mqtt,topic=t " + fields + " T");
+  BOOST_TEST(has_part(lines("", {.select = "SELECT 9007199254740993 AS n FROM messages"}),
+                      R"(n_text="9007199254740993")"));
+  for (const char* payload : {"", "{}", R"({"a":null})"})
+    BOOST_TEST(lines(payload).starts_with("dead: its payload has no value"));
+  BOOST_TEST(lines("ON", {.text_fields = {"other"}}) == "");
 }
 
 BOOST_AUTO_TEST_CASE(names_are_plain_and_never_clash) {
@@ -302,9 +323,9 @@ BOOST_AUTO_TEST_CASE(tags_and_text_are_written_if_asked_and_cannot_break_a_line)
   BOOST_TEST(lines("1", {}, "a b,c=d\\\n") == R"(mqtt,topic=a\ b\,c\=d%5c%0a value=1 T)");
   BOOST_TEST(lines(R"({"username":"root","id":7,"room":"","n":1})",
                    {.tags = {"username", "room", "id", "client_id"}}) ==
-             "mqtt,client_id=meter,id=7 n=1 T");
-  BOOST_TEST(lines(R"({"s":"a\"\\\n","n":1,"o":"x"})", {.text_fields = {"s", "n"}}) ==
-             R"(mqtt,topic=t s="a\"\\ ",n="1" T)");
+             R"(mqtt,client_id=meter,id=7 username_text="root",n=1 T)");
+  BOOST_TEST(lines(R"({"s":"a\"\\","n":1,"o":"x"})", {.text_fields = {"s", "n"}}) ==
+             R"(mqtt,topic=t s="a\"\\",n="1" T)");
   BOOST_TEST(lines("ON", {.text_fields = {"value"}}) == "mqtt,topic=t value=\"ON\" T");
 }
 
@@ -314,7 +335,7 @@ BOOST_AUTO_TEST_CASE(select_shapes_a_line) {
   BOOST_TEST(
       lines(payload, {.select = "SELECT 'm 1' AS measurement, 'r' AS room, 2 AS b, 1e11 + 1.5 AS "
                                 "time, 'x' AS c FROM messages",
-                      .tags = {"room"}}) == "m_1,room=r b=2 100000000001500000\n");
+                      .tags = {"room"}}) == "m_1,room=r b=2,c_text=\"x\" 100000000001500000\n");
   BOOST_TEST(lines(payload, {.select = "SELECT 'r' AS room FROM messages", .tags = {"room"}}) ==
              "mqtt,room=r a=1 T");
   BOOST_TEST(
@@ -438,6 +459,15 @@ BOOST_AUTO_TEST_CASE(an_answer_keeps_the_words_of_the_server) {
   BOOST_TEST((outcome_of({502}, {&row}, options).blame == Outcome::Blame::unclear));
   BOOST_TEST((outcome_of({204}, {&row}, options).kind == Outcome::Kind::taken));
   BOOST_TEST((outcome_of({204, "", 0, true}, {&row}, options).kind == Outcome::Kind::failed));
+}
+
+BOOST_AUTO_TEST_CASE(influxdb_may_refuse_an_empty_batch_only_for_being_empty) {
+  const auto passes = [](const char* words) {
+    return outcome_of({400, words}, {}, {.type = SinkType::influxdb}).kind == Outcome::Kind::taken;
+  };
+  BOOST_TEST(passes("incoming write was empty"));
+  BOOST_TEST(passes(R"({"code":"invalid","message":"writing requires points"})"));
+  BOOST_TEST(!passes(R"({"error":"database is required"})"));
 }
 
 BOOST_AUTO_TEST_CASE(a_partial_write_names_its_lines_or_none) {

@@ -202,6 +202,83 @@ BOOST_AUTO_TEST_CASE(only_the_errors_of_one_message_count_as_its_tries) {
   BOOST_TEST(!fail("c", Blame::batch).dead);
 }
 
+/// A target that refuses each batch with a capital letter, and everything while it `is_out`.
+struct Refusing {
+  void add(std::string_view letters) {
+    for (std::size_t i = 0; i < letters.size(); ++i)
+      add_rows(batcher, letters[i], letters.substr(i, 1));
+  }
+  void run(int requests) {
+    while (requests-- > 0 && batcher.due_ms() != UINT64_MAX) {
+      const std::string letters = next_letters(batcher, now_ms);
+      const bool is_bad = is_out || std::ranges::any_of(letters, [](char c) { return c < 'a'; });
+      Outcome outcome = is_bad ? Outcome{Kind::refused, "400"} : Outcome{};
+      if (batcher.suspect() != nullptr && !is_out) outcome = probed;
+      if (has_request_ids) outcome.remote_text = std::to_string(requests);
+      const Batcher::Settled settled = batcher.answered(outcome, now_ms);
+      for (const std::uint16_t letter : settled.taken) taken += static_cast<char>(letter);
+      if (settled.dead) dead += static_cast<char>(settled.dead->packet_id);
+    }
+  }
+
+  config::SinkOptions options{};
+  Batcher batcher{options, 1};
+  std::uint64_t now_ms = 0;
+  bool is_out = false;
+  bool has_request_ids = false;
+  Outcome probed{};
+  std::string taken{}, dead{};
+};
+
+BOOST_AUTO_TEST_CASE(a_target_that_refuses_everything_has_an_outage) {
+  for (const bool has_request_ids : {false, true}) {
+    Refusing target{.is_out = true, .has_request_ids = has_request_ids};
+    target.add("abcdef");
+    target.run(200);
+    BOOST_TEST(target.now_ms > 100'000U);
+    target.is_out = false;
+    target.run(100);
+    BOOST_TEST(target.taken == "abcdef");
+    BOOST_TEST(target.dead == "");
+  }
+}
+
+BOOST_AUTO_TEST_CASE(another_answer_to_a_probe_shows_that_a_message_is_bad) {
+  for (const Outcome& probed : {Outcome{}, Outcome{Kind::refused, "422"}}) {
+    Refusing target{.probed = probed};
+    target.add("ABC");
+    target.run(100);
+    BOOST_TEST(target.dead == "ABC");
+    BOOST_TEST(target.now_ms < 100U);
+  }
+}
+
+BOOST_AUTO_TEST_CASE(without_a_probe_a_later_message_shows_it) {
+  for (const Outcome& probed : {Outcome{.proves_nothing = true}, Outcome{Kind::refused, "400"}}) {
+    Refusing target{.probed = probed};
+    target.add("ABC");
+    target.run(100);
+    BOOST_TEST(target.dead == "");
+    BOOST_TEST(target.batcher.blocking()->packet_id == 'A');
+    target.add("de");
+    target.run(100);
+    const std::uint64_t learnt_ms = target.now_ms;
+    target.add("FgHIj");
+    target.run(100);
+    BOOST_TEST(target.dead == "ABCFHI");
+    BOOST_TEST(target.taken == "degj");
+    BOOST_TEST(target.now_ms == learnt_ms);
+  }
+}
+
+BOOST_FIXTURE_TEST_CASE(max_tries_ends_the_wait_for_evidence, Refusing) {
+  options.max_tries = 1;
+  is_out = true;
+  add("ab");
+  run(100);
+  BOOST_TEST(dead == "ab");
+}
+
 BOOST_AUTO_TEST_CASE(confirmed_lines_go_again_until_they_count_as_written) {
   const config::SinkOptions options{.resend_s = 10};
   Batcher batcher(options, 1);

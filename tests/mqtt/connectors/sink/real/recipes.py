@@ -1,4 +1,5 @@
 """Follows the recipes of docs/guides/time-series.md with real stores, and reads back."""
+import json
 import re
 import shlex
 import time
@@ -16,7 +17,8 @@ from tools.testbed.packets import publish
 # Each payload, with the fields that it must give. All have tripped a store.
 AWKWARD = [
     (b"21", {"value": 21}), (b"21.5", {"value": 21.5}), (b"true", {"value": 1}),
-    (b'{"a":21}', {"a": 21}), (b'{"a":"unavailable","b":1e-3}', {"b": 0.001}),
+    (b'{"a":21}', {"a": 21}),
+    (b'{"a":"unavailable","b":1e-3}', {"a_text": "unavailable", "b": 0.001}),
     (b'{"time":1,"timestamp":2,"topic":3}', {"time_": 1, "timestamp_": 2, "topic_2": 3}),
     (b'{"POWER":1,"Power":2}', {"POWER": 1, "Power_2": 2}),
     (b'{"switch:0":{"PM2.5":[7]}}', {"switch_0_PM2_5_0": 7}), (b"[4]", {"0": 4}),
@@ -31,6 +33,8 @@ def burst(node, payloads, topic="in/a"):
 
 def expect_points(store, measurement, wanted):
     """`wanted`: (tags, field, value) of each. Returns the points."""
+    wanted = [one for one in wanted if "text_fields" not in store.keys or "_text" not in one[1]]
+
     def plain(points):
         return sorted((sorted(one[0].items()), one[1], one[2]) for one in points)
     until(lambda: len(store.points(measurement)) >= len(wanted), f"the {measurement} points", SOON)
@@ -50,7 +54,7 @@ def devices(store):
         wanted, times = [], set()
         for series, fields, stamp in map(str.split, re.findall(r"^\w.*", block.output, re.M)):
             tags = dict(re.findall(r",(\w+)=([^,]+)", series))
-            wanted += [(tags, name, float(value))
+            wanted += [(tags, name, json.loads(value))
                        for name, value in re.findall(r"(\w+)=([^,]+)", fields)]
             times |= {int(stamp) // 10**6} if stamp.isdigit() else set()
         with Sinking(store, **{**keys, "url": store.keys["url"]}) as node:
@@ -69,8 +73,9 @@ def line_store(store):
     with Sinking(store) as node:
         node.ctl("sink", "test", "out")
         burst(node, [b'{"celsius":%d.5}' % n for n in range(100)] + [b"ON", b"nan"], topic)
-        node.until(delivered=100, without_fields=2, without_fields_topic=topic)
-        expect_points(store, "mqtt", [({"topic": topic}, "celsius", n + 0.5) for n in range(100)])
+        node.drained()
+        expect_points(store, "mqtt", [({"topic": topic}, "celsius", n + 0.5) for n in range(100)]
+                      + [({"topic": topic}, "value_text", text) for text in ("ON", "nan")])
         node.change(measurement="awkward", tags=["topic", "username"])
         for n, (payload, _) in enumerate(AWKWARD):
             burst(node, [payload], f"in/{n}\\")
@@ -82,9 +87,9 @@ def line_store(store):
             keeps_json_from_victoria_metrics(store, node)
         else:
             node.change(measurement="words", text_fields=["value"])
-            burst(node, ['"é, \\"=\\\\\\n"'.encode()])
+            burst(node, ['"é, \\"=\\\\"'.encode()])
             node.until(delivered=1)
-            expect_points(store, "words", [({"topic": "in/a"}, "value", 'é, "=\\ ')])
+            expect_points(store, "words", [({"topic": "in/a"}, "value", 'é, "=\\')])
         if isinstance(store, Influxdb):
             node.change(url=store.keys["url"] + "-missing")
             node.until('database not found: \\"iot-missing', state="failing")
