@@ -23,7 +23,7 @@ struct BridgeTopic {
   std::string pattern;
   bool out = true;  // from this node to the other broker
   bool in = false;
-  std::uint8_t qos = 0;
+  std::optional<std::uint8_t> qos;  // the highest; absent: that of each publish
   std::string local_prefix;
   std::string remote_prefix;
 

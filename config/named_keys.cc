@@ -49,7 +49,8 @@ constexpr Key kNamedKeys[] = {
    kReload, Secret::in_url},
   {"bridge", "topics", in_bridge<&B::topics>, 0, kMaxBridgeTopics, "topic",
    "topics to forward, as in Mosquitto's `topic` lines: PATTERN [DIRECTION [QOS [LOCAL_PREFIX "
-   "[REMOTE_PREFIX]]]], where DIRECTION is out, in or both", {}, kReload},
+   "[REMOTE_PREFIX]]]], where DIRECTION is out, in or both; without QOS, a message keeps its own",
+   {}, kReload},
   {"bridge", "tenant", in_bridge<&B::tenant>, 0, 64, "",
    "tenant whose messages are forwarded; empty = the default tenant", {}, kReload},
   {"bridge", "protocol", in_bridge<&B::protocol>, 0, 0, "",
@@ -82,7 +83,8 @@ constexpr Key kNamedKeys[] = {
    "keep no session at the other broker, so it queues nothing while the link is down; this node "
    "still queues outgoing messages", {}, kReload},
   {"bridge", "session_expiry_s", in_bridge<&B::session_expiry_s>, 1, 4'294'967'295, "s",
-   "how long both brokers keep messages for the bridge while it is not connected", {}, kReload},
+   "how long the other broker keeps messages for the bridge while it is not connected",
+   {}, kReload},
   {"bridge", "keep_alive_s", in_bridge<&B::keep_alive_s>, 5, 65535, "s",
    "ping the other broker after this much silence, and reconnect if it does not answer within half "
    "of this time", {}, kReload},
@@ -93,7 +95,7 @@ constexpr Key kNamedKeys[] = {
    "longest pause between two attempts to connect; the first is about a second", {}, kReload},
   {"bridge", "set_aside_after", in_bridge<&B::set_aside_after>, 0, 1000, "",
    "give up on a message or filter after the other broker has closed this many connections while "
-   "it alone was in flight; 0 = never", {}, kReload},
+   "it alone was in flight, and accepts other messages; 0 = never", {}, kReload},
   {"bridge", "outgoing_retain", in_bridge<&B::outgoing_retain>, 0, 1, "",
    "messages to the other broker keep RETAIN; false for a broker that refuses it", {}, kReload},
   {"bridge", "tell_remote", in_bridge<&B::tell_remote>, 0, 1, "",

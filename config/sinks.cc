@@ -176,8 +176,15 @@ QueueOptions queue_of(const SinkOptions& sink) {
           .dead_letters = std::string(kSinkDeadQueue) + sink.name};
 }
 
+QueueOptions dead_queue_of(const BridgeOptions& bridge) {
+  return {.place = bridge.place,
+          .name = std::string(kBridgeDeadQueue) + bridge.name,
+          .tenant = bridge.tenant};
+}
+
 std::vector<QueueOptions> all_queues(const Options& options) {
   std::vector<QueueOptions> all = options.queues;
+  for (const BridgeOptions& bridge : options.bridges) all.push_back(dead_queue_of(bridge));
   for (const SinkOptions& sink : options.sinks) {
     all.push_back({.place = sink.place,
                    .name = std::string(kSinkDeadQueue) + sink.name,

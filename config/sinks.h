@@ -22,6 +22,8 @@ inline constexpr std::string_view kSinkTypes[] = {"http", "postgresql", "kafka",
 /// the name of a `[[queue]]`, which may not contain a colon.
 inline constexpr std::string_view kSinkQueue = "sink:";
 inline constexpr std::string_view kSinkDeadQueue = "dead:";
+/// Likewise for the dead letters of a bridge, which may have the name of a sink.
+inline constexpr std::string_view kBridgeDeadQueue = "dead:bridge:";
 
 inline bool is_of_a_sink(std::string_view queue) { return queue.contains(':'); }
 
@@ -29,7 +31,8 @@ inline bool is_of_a_sink(std::string_view queue) { return queue.contains(':'); }
 bool decodes_sparkplug(const SinkOptions& sink);
 
 QueueOptions queue_of(const SinkOptions& sink);
-/// The queues of all `[[queue]]` tables, plus two for each sink.
+QueueOptions dead_queue_of(const BridgeOptions& bridge);
+/// The queues of all `[[queue]]` tables, plus one for each bridge and two for each sink.
 std::vector<QueueOptions> all_queues(const Options& options);
 
 /// The types of sinks that have this key; empty: all.

@@ -23,6 +23,8 @@ inline constexpr const char* kOldLevelAdvice =
 /// Behaviour that must wait for a level, because the nodes of an earlier release lack it. Delete a
 /// feature when kOldestLevel reaches its level. New fields of a format use Fields::since().
 enum class Feature : std::uint8_t {
+  bridge_emptied,    ///< `end` empties the session of a bridge, and keeps its subscriptions
+  bridge_keeps_qos,  ///< a line of `topics` without a QoS has QoS 2, not 0
   bridge_psk,
   closes_for_loss,  ///< a denied MQTT 3 publish, or a clean session's overflow, ends the connection
   file_defaults,    ///< a merge remembers the keys that a file sets to their defaults
@@ -52,6 +54,9 @@ struct FeatureRule {
 
 constexpr FeatureRule rule_of(Feature feature) {
   switch (feature) {
+    case Feature::bridge_emptied:
+    case Feature::bridge_keeps_qos:
+      return {5};
     case Feature::bridge_psk:
       return {4, "a pre-shared key needs level 4; see `skald ctl level`"};
     case Feature::foreign_hashes:

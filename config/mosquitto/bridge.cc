@@ -75,7 +75,6 @@ class BridgeTranslator {
     } else {
       state_topic();
       note_client_id();
-      note_expiry();
       rows_.push_back({Rule::taken, old_.place, title(), "[[bridge]] name = " + quoted(name()),
                        "stop Mosquitto's bridge before this one starts"});
     }
@@ -175,16 +174,6 @@ class BridgeTranslator {
                      "`client_id` to keep the old one"});
   }
 
-  /// Mosquitto keeps the messages for its own bridge for ever.
-  void note_expiry() {
-    const Line* expiry = find("bridge_session_expiry_interval");
-    if (expiry != nullptr && expiry->word() != "0") return;
-    const std::string days = std::to_string(BridgeOptions().session_expiry_s / 86'400);
-    rows_.push_back({Rule::other, old_.place, title(),
-                     "its waiting messages are dropped after an outage of " + days + " days",
-                     "raise `session_expiry_s` to keep them longer"});
-  }
-
   static std::string number(std::string_view word, std::int64_t least, std::int64_t most) {
     std::int64_t value = 0;
     std::from_chars(word.data(), word.data() + word.size(), value);
@@ -206,7 +195,8 @@ class BridgeTranslator {
     const std::string text = topic_text(line);
     const Result<BridgeTopic> read = parse_bridge_topic(text);
     if (read) {
-      topics_.push_back(text);
+      // Without a QoS, Mosquitto forwards at QoS 0.
+      topics_.push_back(text + (read->qos ? "" : words_of(text).size() == 1 ? " out 0" : " 0"));
     } else {
       row(line, Rule::missing, "", read.error().message);
     }

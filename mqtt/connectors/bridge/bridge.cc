@@ -2,10 +2,9 @@
 
 #include <algorithm>
 #include <optional>
-#include <set>
 #include <utility>
 
-#include "config/keys.h"
+#include "config/sinks.h"
 #include "mqtt/protocol/codec/reasons.h"
 
 namespace skald::bridge {
@@ -68,11 +67,11 @@ void Bridge::start(std::uint64_t now_ms) {
 }
 
 void Bridge::end_rest(std::uint64_t now_ms) {
+  // The node creates the session. And with outdated settings, the bridge would undo its routes.
+  lacks_routes_ = !settings_.has_routes();
+  if (lacks_routes_) return rest(now_ms, 0);
   const bool tells = std::exchange(tell_next_, false) || settings_.only_collects();
-  const Phase attempt = std::exchange(interrupted_, std::nullopt).value_or(Phase::calling_remote);
-  interrupt_ms_ = now_ms + kCollectMs;
-  pause_end_ms_.reset();
-  enter(tells ? Phase::calling_teller : attempt, now_ms + kAnswerMs);
+  enter(tells ? Phase::calling_teller : Phase::calling_remote, now_ms + kAnswerMs);
 }
 
 void Bridge::stop() {
@@ -87,7 +86,6 @@ void Bridge::enter(Phase phase, std::uint64_t deadline_ms) {
 }
 
 bool Bridge::wants(Side side) const {
-  if (side == Side::remote && interrupted_) return true;
   switch (phase_) {
     case Phase::stopped:
     case Phase::resting:
@@ -124,12 +122,12 @@ bool Bridge::reads(Side side) const {
 
 void Bridge::tick(std::uint64_t now_ms) {
   if (phase_ == Phase::stopped) return;
-  check_routes(now_ms);
   for (const Side side : {Side::local, Side::remote}) {
     relay_.pending(side).tick(now_ms);
     check_stuck(side, now_ms);
   }
   if (phase_ == Phase::up) {
+    if (check_holds(now_ms)) return;
     if (now_ms - up_ms_ >= kStableMs) failures_ = 0;
     for (const Side side : {Side::local, Side::remote}) {
       const Request* oldest = relay_.pending(side).oldest();
@@ -154,12 +152,7 @@ void Bridge::tick(std::uint64_t now_ms) {
     return ping(Side::remote);
   }
   if (phase_ == Phase::releasing) stale_ids_.tick(now_ms);
-  if (now_ms < deadline_ms_) {
-    const bool attempts = phase_ == Phase::calling_remote || phase_ == Phase::greeting_remote;
-    if (!attempts || state_told_ || now_ms < interrupt_ms_) return;
-    interrupted_ = phase_;
-    return enter(Phase::calling_teller, now_ms + kAnswerMs);
-  }
+  if (now_ms < deadline_ms_) return;
   if (phase_ == Phase::resting) return end_rest(now_ms);
   const std::string why =
       std::string(
@@ -173,26 +166,17 @@ void Bridge::ping(Side side) {
   end(side).ping();
 }
 
-/// While the bridge is not connected to the local node, its session there can expire or be ended,
-/// and a limit can refuse its subscriptions. New messages are then not queued. So the bridge
-/// subscribes again, with a backoff, for as long as a route is missing. It uses only the pauses
-/// between its attempts to connect, and so delays none of them.
-void Bridge::check_routes(std::uint64_t now_ms) {
-  if (phase_ != Phase::resting || now_ms >= deadline_ms_ || now_ms < routes_check_ms_) return;
-  const auto lacking = std::ranges::find_if(outgoing_, [this](const TopicMap::Wanted& one) {
-    return needs_route(one.filter) && !settings_.has_route(one.filter);
-  });
-  routes_check_ms_ = now_ms + kSecond;
-  if (lacking == outgoing_.end()) return void(renewals_ = 0);
-  if (now_ms >= renewal_line_ms_) {
-    renewal_line_ms_ = now_ms + kRemindMs;
-    log(true,
-        "this node queues no messages of " + config::quoted(lacking->filter) +
-            " for it, so it subscribes again; its session has ended, or a limit is in the way");
+/// A broker repeats the messages that the bridge has held back only on a new connection. The hold
+/// was the pause, so the bridge reconnects at once. Returns true if it does.
+bool Bridge::check_holds(std::uint64_t now_ms) {
+  for (const Side side : {Side::local, Side::remote}) {
+    const PendingRequests& pending = relay_.pending(side);
+    if (!pending.is_hold_over(settings_.options.retry_max_s * kSecond, now_ms)) continue;
+    down(name_of(side) + pending.why_held(), now_ms);
+    rest(now_ms, 0);
+    return true;
   }
-  routes_check_ms_ = now_ms + backoff_ms(renewals_++);
-  pause_end_ms_ = deadline_ms_;
-  enter(Phase::calling_teller, now_ms + kAnswerMs);
+  return false;
 }
 
 void Bridge::check_releasing(std::uint64_t now_ms) {
@@ -244,12 +228,16 @@ void Bridge::check_stuck(Side to, std::uint64_t now_ms) {
 std::vector<std::string> Bridge::troubles() const {
   std::vector<std::string> all;
   if (phase_ == Phase::stopped) return all;
-  if (phase_ == Phase::releasing) {
+  if (lacks_routes_) {
+    all.emplace_back("down: the node has not set the routes of its `topics` yet");
+  } else if (phase_ == Phase::releasing) {
     all.emplace_back("down: a session may be lost; the bridge clears its packet ids");
   } else if (!is_up() && !why_down_.empty()) {
     all.push_back("down: " + why_down_);
   }
   for (const Side side : {Side::remote, Side::local}) {
+    if (const std::string& why = relay_.pending(side).why_held(); !why.empty())
+      all.push_back(std::string("messages wait: ") + name_of(side) + why);
     if (!stuck_[side].empty()) all.push_back(stuck_[side]);
     for (const std::string& filter : relay_.subscriber(side).refused()) {
       all.push_back(std::string(name_of(side)) + " refuses " +
@@ -265,7 +253,14 @@ void Bridge::note_refusals(std::uint64_t now_ms) {
   const std::string refusal = relay_.take_refusal();
   if (refusal.empty()) return;
   last_refusal_ms_ = now_ms;
-  log(true, refusal + "; it is dropped, and further ones are only counted for a minute");
+  log(true, refusal + ", and further ones are only counted for a minute");
+}
+
+void Bridge::stored(const DeadLetter& letter, bool is_stored, std::uint64_t now_ms) {
+  if (phase_ != Phase::up || letter.connection_ms != up_ms_) return;  // its sender repeats it
+  if (is_stored) return relay_.stored(letter);
+  down("the queue " + config::dead_queue_of(settings_.options).name + " takes no more dead letters",
+       now_ms);
 }
 
 // -- connections
@@ -287,10 +282,6 @@ void Bridge::connected(Side side, std::uint64_t now_ms) {
 
 void Bridge::closed(Side side, const std::string& why, std::uint64_t now_ms) {
   if (!wants(side)) return;
-  if (side == Side::remote && interrupted_) {
-    say_goodbye(Side::local);
-    phase_ = *std::exchange(interrupted_, std::nullopt);
-  }
   const std::string text = std::string(name_of(side)) + ": " + why;
   if (phase_ == Phase::greeting_remote) return greeting_failed(false, text, now_ms);
   hung_up(side, text, now_ms);
@@ -311,7 +302,6 @@ void Bridge::hung_up(Side side, const std::string& why, std::uint64_t now_ms) {
 
 /// Ends both connections, but keeps their sessions.
 void Bridge::hang_up() {
-  interrupted_.reset();
   for (const Side side : {Side::local, Side::remote}) {
     say_goodbye(side);
     relay_.pending(side).end();
@@ -378,9 +368,13 @@ bool Bridge::take(Side side, const client::Event& event, std::uint64_t now_ms) {
       return true;
     }
     session_ = LocalSession::of(event.user_properties);
-    fresh_[side] |= session_.has_release_note();
-    phase_ == Phase::greeting_teller ? on_teller(now_ms)
-                                     : follow(stale_ids_.begin(session_), now_ms);
+    fresh_[side] |= session_.is_new();
+    if (phase_ == Phase::greeting_teller) {
+      tell_state(settings_.local_state_topic(), false, codec::QoS::at_least_once, end(side));
+      enter(Phase::telling, now_ms + kAnswerMs);
+    } else {
+      follow(stale_ids_.begin(session_), now_ms);
+    }
   } else if (phase_ == Phase::releasing) {
     // The node's messages are no progress, so they must not extend the deadline.
     if (side == Side::remote || event.kind != Kind::message) follow(stale_ids_.take(event), now_ms);
@@ -426,48 +420,11 @@ void Bridge::on_end(Side side, const client::Event& event, std::uint64_t now_ms)
   greeting_failed(ruled_out, why, now_ms);
 }
 
-/// Subscribes at the local node, so that it queues messages while they cannot be forwarded.
-void Bridge::collect() {
-  Both<Link> links;
-  links[Side::remote].retains = settings_.options.outgoing_retain;
-  Subscriber subscriber(Side::local, relay_.topics());
-  // With these subscriptions, the session would no longer look new.
-  if (session_.is_new())
-    end(Side::local).send(codec::Subscribe{2, 0, {{std::string(kReleaseNote), {}}}, {}});
-  // If the session is new, request no retained messages now. They are requested once the other
-  // broker is connected and they can be forwarded.
-  subscriber.begin(links,
-                   fresh_[Side::local] ? Subscriber::Replay::none : Subscriber::Replay::missed);
-  for (; subscriber.next(true) != nullptr; subscriber.sent()) {
-    const codec::Subscribe& packet = *subscriber.next(true);
-    // A renewal skips the filters that are there. Otherwise they would use up a tenant's rate.
-    if (!state_told_ || !settings_.has_route(packet.entries.front().filter))
-      end(Side::local).send(packet);
-  }
-}
-
-/// Called when the bridge has connected only to the local node. Subscribes there, unsubscribes the
-/// removed lines, and then publishes that the bridge is down. The PUBACK of this message also shows
-/// that the subscriptions are done.
-void Bridge::on_teller(std::uint64_t now_ms) {
-  collect();
-  std::set<std::string> kept{std::string(kReleaseNote), drained_note(relay_.topics())};
-  for (const auto& one : relay_.topics().subscriptions(Side::local)) kept.insert(one.filter);
-  std::uint16_t packet_id = 2;
-  for (const std::string& filter : session_.filters) {
-    if (!kept.contains(filter) && !is_filter_note(filter))
-      end(Side::local).send(codec::Unsubscribe{++packet_id, {filter}, {}});
-  }
-  tell_state(settings_.local_state_topic(), false, codec::QoS::at_least_once, end(Side::local));
-  enter(Phase::telling, now_ms + kAnswerMs);
-}
-
 void Bridge::on_told(std::uint64_t now_ms) {
   state_told_ = true;
   say_goodbye(Side::local);
   if (settings_.only_collects()) return enter(Phase::resting, UINT64_MAX);
-  if (pause_end_ms_) return enter(Phase::resting, *pause_end_ms_);
-  rest(now_ms, interrupted_ ? 0 : next_pause_ms());
+  rest(now_ms, next_pause_ms());
 }
 
 void Bridge::greeting_failed(bool ruled_out, const std::string& why, std::uint64_t now_ms) {
@@ -497,7 +454,6 @@ void Bridge::on_remote(std::uint64_t now_ms) {
 
 void Bridge::follow(StaleIds::Next next, std::uint64_t now_ms) {
   if (next == StaleIds::Next::forward) return go_up(now_ms);
-  if (next == StaleIds::Next::collect) collect();
   fresh_[Side::remote] |= next == StaleIds::Next::lost;
   if (next != StaleIds::Next::reconnect) return enter(Phase::releasing, now_ms + kAnswerMs);
   hang_up();

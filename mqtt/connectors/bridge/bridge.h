@@ -46,9 +46,6 @@ class Bridge {
   static constexpr std::uint64_t kAnswerMs = 20'000;
   /// A request that has waited this long is reported as stuck.
   static constexpr std::uint64_t kStuckMs = 30'000;
-  /// After a start, the bridge waits this long for the other broker before it subscribes at the
-  /// local node without it.
-  static constexpr std::uint64_t kCollectMs = 2000;
   /// Once the other broker has sent no message of an earlier version of `topics` for this long on
   /// one connection, the bridge refuses those. Otherwise a removed line would let it publish here
   /// for ever.
@@ -75,6 +72,10 @@ class Bridge {
   bool wants(Side side) const;
   bool reads(Side side) const;
   std::string& output(Side side) { return end(side).output(); }
+  /// The caller must store each of these in the bridge's queue of dead letters, and then call
+  /// stored(). Until then, the sender of the message gets no ack.
+  std::vector<DeadLetter> take_dead_letters() { return relay_.take_dead_letters(); }
+  void stored(const DeadLetter& letter, bool is_stored, std::uint64_t now_ms);
   /// The other broker's address for the next connection.
   const std::string& address() const { return settings_.options.addresses[address_]; }
 
@@ -83,7 +84,6 @@ class Bridge {
   bool is_up() const { return phase_ == Phase::up && announced_; }
   std::uint64_t connects() const { return connects_; }
   const DirectionCounters& passage(Side from) const { return relay_.passage(from); }
-  std::uint64_t own_drops() const { return relay_.own_drops(); }
   /// True if forwarding from side `from` is stuck: the receiving broker has left a request
   /// unanswered for kStuckMs.
   bool is_stuck(Side from) const { return !stuck_[other(from)].empty(); }
@@ -109,9 +109,8 @@ class Bridge {
     greeting_local,
     releasing,  // see stale_ids.h
     up,
-    // The next three phases are used if the first connection attempt fails or is slow, or if the
-    // bridge only collects. It then talks only to the local node. It sets its subscriptions there,
-    // so that the node queues the right messages for it, and publishes that it is down.
+    // The next three phases are used if the first connection attempt fails, or if the bridge may
+    // not connect. It then talks only to the local node, and publishes there that it is down.
     calling_teller,
     greeting_teller,
     telling,
@@ -128,8 +127,6 @@ class Bridge {
   void follow(StaleIds::Next next, std::uint64_t now_ms);
   void end_rest(std::uint64_t now_ms);
   void go_up(std::uint64_t now_ms);
-  void collect();
-  void on_teller(std::uint64_t now_ms);
   void on_told(std::uint64_t now_ms);
   void on_suback(Side side, const client::Event& suback, std::uint64_t now_ms);
   void hung_up(Side side, const std::string& why, std::uint64_t now_ms);
@@ -139,7 +136,7 @@ class Bridge {
   void announce(std::uint64_t now_ms);
   void tell_up(Side side, std::uint64_t now_ms);
   void ping(Side side);
-  void check_routes(std::uint64_t now_ms);
+  bool check_holds(std::uint64_t now_ms);
   void check_releasing(std::uint64_t now_ms);
   void check_former(std::uint64_t now_ms);
   void check_backlog(std::uint64_t now_ms);
@@ -158,18 +155,10 @@ class Bridge {
   Dialects dialects_;
   Random random_;
   Relay relay_;
-  const std::vector<TopicMap::Wanted> outgoing_ = relay_.topics().subscriptions(Side::local);
-  std::uint64_t routes_check_ms_ = 0;  // when check_routes() looks again
-  unsigned renewals_ = 0;              // of the local subscriptions, since all were last there
-  std::uint64_t renewal_line_ms_ = 0;  // no renewal is logged before this time
-  std::optional<std::uint64_t> pause_end_ms_;  // of the pause that a renewal has interrupted
   StaleIds stale_ids_{relay_};
   LocalSession session_;  // as the node's last CONNACK describes it
   Phase phase_ = Phase::stopped;
   std::uint64_t deadline_ms_ = 0;  // when the current phase times out
-  // The phase of a slow connection attempt, which stays open while the bridge tells its state.
-  std::optional<Phase> interrupted_;
-  std::uint64_t interrupt_ms_ = 0;  // when the present attempt counts as slow
   std::size_t address_ = 0;
   // This side has reported a new session (Session Present = 0) since the bridge was last up.
   Both<bool> fresh_;
@@ -191,6 +180,7 @@ class Bridge {
   std::uint64_t moved_ms_ = 0;   // when TCP last acknowledged output to the other broker
   std::uint64_t up_ms_ = 0;      // when Phase::up began
   bool awaits_connack_ = false;  // the other broker has not answered the last CONNECT
+  bool lacks_routes_ = false;    // the bridge rests until Settings::has_routes()
   bool announced_ = false;       // this connection has been announced as up
   bool tell_next_ = false;       // publish that the bridge is down before the next attempt
   bool state_told_ = false;  // the bridge has published its state at the local node since start()

@@ -1,7 +1,7 @@
 // The bridges in the list of sinks (mqtt/connectors/sink/sink_list.h).
 //
 // A bridge's session takes publishes only while the bridge is listed for that tenant. So the
-// session of a removed bridge stops growing, and keeps its messages in case the bridge returns.
+// session of a bridge that has left a file stops growing, and keeps its messages for its return.
 #pragma once
 
 #include "mqtt/access/auth/authority.h"

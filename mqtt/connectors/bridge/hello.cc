@@ -62,7 +62,7 @@ codec::Connect hello_to_node(const Settings& settings, std::uint16_t receive_max
   connect.clean_start = false;
   connect.client_id = settings.local_client_id();
   connect.will = down_at(settings.local_state_topic());
-  connect.session_expiry_s = settings.options.session_expiry_s;
+  connect.session_expiry_s = UINT32_MAX;  // the session lasts as long as the definition
   connect.receive_maximum = receive_maximum;
   return connect;
 }

@@ -66,7 +66,7 @@ std::vector<TopicMap::Wanted> wanted_at(Side side, const TopicMap& topics) {
   std::vector<TopicMap::Wanted> all = topics.subscriptions(side);
   if (side == Side::remote) return all;
   for (const TopicMap::Wanted& remote : topics.subscriptions(Side::remote)) {
-    // Escape the wildcards, which the tenant may forbid.
+    // Escape the wildcards, so that the note is a filter of its own.
     all.push_back({std::string(kFilterNote) +
                    absl::StrReplaceAll(remote.filter, {{"%", "%25"}, {"#", "%23"}, {"+", "%2B"}})});
   }

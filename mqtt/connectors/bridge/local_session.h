@@ -6,7 +6,8 @@
 //
 //   $CONTROL/bridge/FILTER  the other broker may have a subscription to FILTER
 //   $CONTROL/drained/ID     the other broker has no messages of versions of `topics` before ID
-//   $CONTROL/release        the session is new, and stale packet ids are not released (stale_ids.h)
+//   $CONTROL/release        the session is new or emptied, and stale packet ids are not released
+//                           (stale_ids.h)
 #pragma once
 
 #include <string>

@@ -27,6 +27,11 @@ bool is_message(const Request& request) {
   return request.kind == Request::Kind::message || request.kind == Request::Kind::release;
 }
 
+/// A broker may deny only the retained messages of a topic.
+std::size_t topic_of(const Request& message) {
+  return message.name_hash + (message.retains ? 1 : 0);
+}
+
 }  // namespace
 
 Request Request::of(Kind kind, std::uint16_t id, std::string_view name, std::uint64_t content) {
@@ -56,11 +61,18 @@ std::string Request::text() const {
 
 // -- connections
 
-void PendingRequests::begin(std::uint64_t now_ms) { began_ms_ = now_ms; }
+void PendingRequests::begin(std::uint64_t now_ms) {
+  began_ms_ = now_ms;
+  if (!doubted_) return;
+  hold(" closes the connection at " + doubted_->text() + ", and may be full", false, now_ms);
+  if (now_ms - tried_since_ms_ < kAsideMs) return;
+  tried_.clear();
+  tried_since_ms_ = now_ms;
+}
 
 std::optional<Request> PendingRequests::closed(std::uint64_t now_ms) {
   if (!began_ms_) return std::nullopt;
-  std::optional<Request> aside;
+  std::optional<Request> aside, doubted;
   if (last_refused_ && now_ms - last_refused_->since_ms < kRefusesWithinMs) {
     while (limit_ != 0 && !aside) {
       if (strike(*last_refused_, now_ms)) aside = last_refused_;
@@ -68,7 +80,10 @@ std::optional<Request> PendingRequests::closed(std::uint64_t now_ms) {
   } else if (open_.size() + unconfirmed_ == 1) {
     const Request& alone = open_.empty() ? last_without_ack_ : open_.begin()->second;
     const bool counts = now_ms - alone.since_ms < kRefusesWithinMs && now_ms >= flaps_until_ms_;
-    if (counts && strike(alone, now_ms)) aside = alone;
+    if (counts && !(doubted_ && alone.is_acked_message())) {  // a witness is not on trial
+      if (strike(alone, now_ms)) aside = alone;
+      if (!aside && limit_ != 0 && suspects_[alone.digest].strikes >= limit_) doubted = alone;
+    }
   } else if (next_ && is_idle()) {
     std::erase_if(suspects_, [this](const auto& one) { return one.second.strikes < limit_; });
     flaps_until_ms_ = now_ms + kFlapsMs;
@@ -87,6 +102,7 @@ std::optional<Request> PendingRequests::closed(std::uint64_t now_ms) {
       (young && told_state_) || (careful_otherwise_ && !is_idle()) ||
       std::ranges::any_of(open_, [](const auto& one) { return !is_message(one.second); });
   end();
+  doubted_ = std::move(doubted);
   careful_messages_ = messages;
   careful_otherwise_ = otherwise;
   if (aside && carried_ && carried_->digest == aside->digest) carried_.reset();
@@ -100,9 +116,10 @@ void PendingRequests::end() {
   began_ms_.reset();
   open_.clear();
   next_.reset();
-  last_refused_.reset();
+  last_refused_ = doubted_ = std::nullopt;
+  why_held_.clear();
   careful_messages_ = without_ack_ = unconfirmed_ = unpinged_bytes_ = 0;
-  careful_otherwise_ = alone_ = told_state_ = urgent_ = false;
+  careful_otherwise_ = alone_ = told_state_ = urgent_ = holds_all_ = has_witness_ = false;
   confirming_pong_ = 0;
 }
 
@@ -118,7 +135,7 @@ void PendingRequests::tick(std::uint64_t now_ms) {
   // (carried_). If it has not done so within this time, assume that the request has expired or the
   // session is gone.
   constexpr std::uint64_t kRepeatedWithinMs = 5000;
-  if (!carried_ || next_ || now_ms - *began_ms_ < kRepeatedWithinMs) return;
+  if (!carried_ || next_ || doubted_ || now_ms - *began_ms_ < kRepeatedWithinMs) return;
   const auto is_carried = [this](const auto& one) { return one.second.digest == carried_->digest; };
   if (std::ranges::none_of(open_, is_carried)) carried_.reset();
 }
@@ -130,7 +147,9 @@ bool PendingRequests::strike(const Request& request, std::uint64_t now_ms) {
   }
   ++strikes_;
   Suspect& suspect = suspects_[request.digest];
-  suspect = {suspect.strikes + 1, now_ms, now_ms - request.since_ms};
+  const bool has_witness = suspect.strikes > 0 && accepted_ > suspect.accepted;
+  suspect = {suspect.strikes + 1, now_ms, now_ms - request.since_ms, accepted_,
+             request.is_acked_message() && !has_witness};
   return is_set_aside(request, now_ms);
 }
 
@@ -139,12 +158,12 @@ bool PendingRequests::strike(const Request& request, std::uint64_t now_ms) {
 bool PendingRequests::is_set_aside(const Request& request, std::uint64_t now_ms) const {
   const auto suspect = suspects_.find(request.digest);
   return limit_ != 0 && suspect != suspects_.end() && suspect->second.strikes >= limit_ &&
-         now_ms - suspect->second.struck_ms < kAsideMs;
+         !suspect->second.lacks_witness && now_ms - suspect->second.struck_ms < kAsideMs;
 }
 
 bool PendingRequests::goes_alone(const Request& request) const {
   const bool careful = is_message(request) ? careful_messages_ > 0 : careful_otherwise_;
-  return careful || suspects_.contains(request.digest);
+  return careful || suspects_.contains(request.digest) || (doubted_ && request.is_acked_message());
 }
 
 bool PendingRequests::admits(const Request& request, std::uint64_t now_ms) {
@@ -168,6 +187,7 @@ void PendingRequests::sent(Request request, std::uint64_t now_ms) {
   alone_ |= goes_alone(request);
   if (next_ && next_->digest == request.digest) next_.reset();
   if (is_message(request) && careful_messages_ > 0) --careful_messages_;
+  if (doubted_ && request.is_acked_message()) tried_[topic_of(request)] = request.bytes;
   request.since_ms = now_ms;
   request.pings = pings_;
   if (request.id != 0) {
@@ -216,6 +236,48 @@ const Request* PendingRequests::oldest() const {
   const auto found =
       std::ranges::min_element(open_, {}, [](const auto& one) { return one.second.since_ms; });
   return found == open_.end() ? nullptr : &found->second;
+}
+
+// -- refused messages
+
+const Request* PendingRequests::find(std::uint16_t id) const {
+  const auto found = open_.find({Request::Kind::message, id});
+  return found == open_.end() ? nullptr : &found->second;
+}
+
+void PendingRequests::accepted(const Request& message) {
+  ++accepted_;
+  accepted_topic_ = topic_of(message);
+  tried_.clear();
+  if (!why_held_.empty() && !holds_all_) holds_all_ = has_witness_ = true;
+}
+
+bool PendingRequests::denied(const Request& message) {
+  if (accepted_topic_ == topic_of(message)) accepted_topic_.reset();
+  return accepted_topic_.has_value();
+}
+
+void PendingRequests::hold(std::string why, bool all, std::uint64_t now_ms) {
+  holds_all_ |= all;
+  if (std::exchange(why_held_, std::move(why)).empty()) held_ms_ = now_ms;
+}
+
+/// If the broker recovers just then, a witness overtakes the messages that are held back. So a
+/// topic gets a second try only with a far smaller message, or after kAsideMs.
+bool PendingRequests::holds_back(const Request& request) const {
+  if (!request.is_acked_message()) return false;
+  if (holds_all_ || !doubted_) return holds_all_;
+  const auto tried = tried_.find(topic_of(request));
+  return request.digest == doubted_->digest ||
+         (tried != tried_.end() && 2 * request.bytes > tried->second);
+}
+
+bool PendingRequests::is_hold_over(std::uint64_t most_ms, std::uint64_t now_ms) const {
+  constexpr std::uint64_t kShortestHoldMs = 1000;
+  if (why_held_.empty() || (doubted_ && !has_witness_ && !open_.empty())) return false;
+  const Request* waiting = longest_waiting();
+  const std::uint64_t age_ms = waiting ? held_ms_ - std::min(held_ms_, waiting->since_ms) : 0;
+  return has_witness_ || now_ms - held_ms_ >= std::min(most_ms, kShortestHoldMs + age_ms);
 }
 
 // -- requests without an ack

@@ -13,6 +13,9 @@
 //   cleared. No new strikes are given for kFlapsMs, or until a connection has lasted 30 s.
 // * After `limit` strikes, the request is *set aside* (not sent) for kAsideMs. Then it gets one
 //   more try.
+// * But a broker that is full closes at every message. So a message of QoS 1 or 2 is set aside only
+//   if the broker has accepted another one, a *witness*, between its last two strikes. To find one,
+//   every second connection *holds* the message back: it is neither sent nor acknowledged.
 #pragma once
 
 #include <cstddef>
@@ -23,6 +26,8 @@
 #include <string_view>
 #include <unordered_map>
 #include <utility>
+
+#include "mqtt/protocol/publication.h"
 
 namespace skald::bridge {
 
@@ -38,6 +43,7 @@ struct Request {
   static Request of(Kind kind, std::uint16_t id, std::string_view name, std::uint64_t content = 0);
   /// Describes the request for the log, such as `the message on "a/b"`.
   std::string text() const;
+  bool is_acked_message() const { return kind == Kind::message && id != 0; }
 
   Kind kind = Kind::message;
   // The packet id, or 0 for a request that gets no ack. A later PINGRESP confirms that such a
@@ -52,6 +58,7 @@ struct Request {
   std::size_t bytes = 0;
   std::uint64_t pings = 0;         // PINGREQs sent before this request
   std::uint64_t overtaken_ms = 0;  // when a later PINGREQ was answered; 0: none was
+  mqtt::PublicationRef message{};  // of QoS 1 or 2, in case it becomes a dead letter
 };
 
 class PendingRequests {
@@ -68,7 +75,7 @@ class PendingRequests {
 
   /// Forgets the unanswered request of earlier connections, because another process may have run
   /// the bridge meanwhile.
-  void forget() { carried_.reset(); }
+  void forget() { carried_ = doubted_ = std::nullopt; }
   /// Call this when a new connection is ready for requests.
   void begin(std::uint64_t now_ms);
   /// Call this when the broker or the network has closed the connection, and then call end(). If a
@@ -90,6 +97,22 @@ class PendingRequests {
   /// after it refuses a filter. If such a close follows, the request is set aside at once (not sent
   /// for kAsideMs).
   void refused(Request::Kind kind, std::uint16_t id, std::uint64_t now_ms);
+
+  /// The message with this packet id, if it awaits its ack; otherwise null.
+  const Request* find(std::uint16_t id) const;
+  /// Call this before answered() if the broker has accepted the message.
+  void accepted(const Request& message);
+  /// Call this when the broker has denied the message. Returns true if it is at fault, because the
+  /// broker accepts another topic.
+  bool denied(const Request& message);
+  /// Leaves a refused message unanswered until the next connection. With `all`, later messages are
+  /// held back, too. `why` follows the name of the broker.
+  void hold(std::string why, bool all, std::uint64_t now_ms);
+  bool holds_back(const Request& request) const;
+  /// Empty unless this connection holds messages back.
+  const std::string& why_held() const { return why_held_; }
+  /// True when it is time for the next connection. Holds grow with the outage, up to `most_ms`.
+  bool is_hold_over(std::uint64_t most_ms, std::uint64_t now_ms) const;
 
   /// Returns the value that pongs() must reach to prove that the last QoS 0 message has arrived.
   /// Such a message gets no ack, so only the answer to a later PINGREQ confirms it. If `soon` is
@@ -127,6 +150,8 @@ class PendingRequests {
     unsigned strikes = 0;
     std::uint64_t struck_ms = 0;  // when a close was last blamed on this request
     std::uint64_t lasted_ms = 0;  // time from sending the request to that close
+    std::uint64_t accepted = 0;   // accepted_ at that time
+    bool lacks_witness = false;
   };
   struct Turn {
     std::uint64_t digest = 0;
@@ -156,7 +181,18 @@ class PendingRequests {
   std::uint64_t pings_ = 0;
   std::uint64_t pongs_ = 0;
 
+  std::uint64_t accepted_ = 0;                 // messages, over all connections
+  std::optional<std::size_t> accepted_topic_;  // of the last one, unless it was denied since
+  std::optional<Request> doubted_;             // this or the next connection seeks a witness for it
+  // The size of the last witness that was tried, by the hash of its topic.
+  std::map<std::size_t, std::size_t> tried_;
+  std::uint64_t tried_since_ms_ = 0;
+
   // State of the present connection.
+  std::string why_held_;
+  std::uint64_t held_ms_ = 0;
+  bool holds_all_ = false;
+  bool has_witness_ = false;
   std::optional<std::uint64_t> began_ms_;
   std::map<std::pair<Request::Kind, std::uint16_t>, Request> open_;
   bool alone_ = false;              // send nothing until the request in flight is answered

@@ -7,6 +7,7 @@
 
 #include "mqtt/protocol/codec/encoder.h"
 #include "mqtt/protocol/codec/reasons.h"
+#include "mqtt/protocol/codec/utf8.h"
 
 namespace skald::bridge {
 
@@ -29,7 +30,7 @@ bool fits(const codec::PublishHead& head, std::size_t payload_size, const Link& 
   constexpr std::size_t kOtherFields = 32;
   const std::size_t most =
       head.topic.size() + head.forward_properties.size() + payload_size + kOtherFields;
-  return head.topic.size() <= 0xFFFF && most <= codec::kMaxVarint &&
+  return most <= codec::kMaxVarint &&
          codec::publish_size(head, payload_size, link.version) <= link.max_packet;
 }
 
@@ -53,7 +54,8 @@ std::string message_on(std::string_view topic) {
 }  // namespace
 
 Relay::Relay(const Settings& settings)
-    : topics_(settings.options),
+    : topics_(settings.options, settings.level),
+      tenant_(settings.tenant()),
       stored_(settings.retained),
       state_topic_(settings.local_state_topic()),
       watches_(PendingRequests(settings.options.set_aside_after),
@@ -77,7 +79,7 @@ void Relay::begin(std::uint64_t now_ms) {
     watches_[side].begin(now_ms);
   }
   copies_ = {};
-  former_ms_ = now_ms;
+  began_ms_ = former_ms_ = now_ms;
   if (link_to(Side::remote).fresh) retained_.forget();
   retained_.begin(watches_[Side::remote].pongs(), now_ms);
 }
@@ -88,8 +90,11 @@ Relay::Outcome Relay::take(Side from, const client::Event& event, bool may_wait,
   const PacketType type = event.frame.type();
   if (type == PacketType::publish) return publish(arrival, event);
   if (type == PacketType::pubrel) return released(arrival, event.id);
-  if (type != PacketType::pubcomp) return acked(from, event);
-  completed(from, event.id);
+  if (type == PacketType::pubcomp) {
+    completed(from, event.id);
+  } else {
+    codec::is_error(event.reason) ? refused(arrival, event) : accepted(from, event);
+  }
   return {};
 }
 
@@ -104,7 +109,10 @@ Relay::Outcome Relay::publish(const Arrival& arrival, const client::Event& event
     std::string text = std::string(name_of(from)) + " sends a malformed message: " + error.message;
     const bool has_id = message.qos <= QoS::exactly_once && message.packet_id != 0;
     if (message.qos != QoS::at_most_once && !has_id) return {.trouble = std::move(text)};
-    drop(from, message, std::move(text));
+    const bool has_topic = !message.topic.empty() && codec::is_topic_name(message.topic);
+    message.forward_properties = {};
+    message.payload = event.frame.bytes;
+    give_up(from, message, has_topic ? message.topic : "malformed", text);
     return {};
   }
   const std::optional<TopicMap::Translation> name =
@@ -114,16 +122,19 @@ Relay::Outcome Relay::publish(const Arrival& arrival, const client::Event& event
   const bool stale = from == Side::local && message.retain && message.qos == QoS::at_most_once &&
                      retained_.is_stale(message.topic, message.payload);
   if (stale || subscribers_[from].is_copy(message.topic, clients_[from].subscription_ids())) {
-    acknowledge(from, message);
+    acknowledge(from, message.qos, message.packet_id);
   } else if (!name) {
-    drop(from, message, "no line of `topics` matches " + message_on(message.topic));
-  } else if (name->topic.empty()) {
-    drop(from, message, message_on(message.topic) + " has no topic without its prefix");
+    give_up(from, message, message.topic,
+            "no line of `topics` matches " + message_on(message.topic));
+  } else if (name->topic.empty() || name->topic.size() > 0xFFFF) {
+    give_up(from, message, message.topic,
+            message_on(message.topic) + " has no valid topic with the other prefix");
   } else if (from == Side::remote && name->topic == state_topic_) {
-    drop(from, message, message_on(message.topic) + " would replace the state of the bridge");
+    give_up(from, message, name->topic,
+            message_on(message.topic) + " would replace the state of the bridge");
   } else if (from == Side::remote && is_known_copy(message, name->topic)) {
     copies_.seen(message.topic, arrival.now_ms);
-    acknowledge(from, message);
+    acknowledge(from, message.qos, message.packet_id);
   } else {
     return pass_on(arrival, message, *name);
   }
@@ -167,8 +178,9 @@ Relay::Outcome Relay::pass_on(const Arrival& arrival, const codec::PublishView& 
                                 .dup = message.dup && link.max_qos != QoS::at_most_once,
                                 .retain = message.retain && link.retains && !is_overtaken};
   Request request = request_of(head, message.payload);
+  const std::string_view local_topic = from == Side::local ? message.topic : name.topic;
   if (!fits(head, message.payload.size(), link)) {
-    drop(from, message, request.text() + " is too large for " + name_of(to));
+    give_up(from, message, local_topic, request.text() + " is too large for " + name_of(to));
     return {};
   }
   if (message.qos == QoS::at_most_once && clients_[to].output().size() > kOutputHigh) {
@@ -179,10 +191,13 @@ Relay::Outcome Relay::pass_on(const Arrival& arrival, const codec::PublishView& 
   }
   if (watches_[to].is_set_aside(request, arrival.now_ms)) {
     ++passages_[from].set_aside;
-    drop(from, message, request.text() + " is set aside");
+    give_up(from, message, local_topic,
+            request.text() + " makes " + name_of(to) + " close the connection");
     return {};
   }
+  if (watches_[to].holds_back(request)) return {};
   if (arrival.may_wait && !watches_[to].admits(request, arrival.now_ms)) return {.waits = true};
+  if (request.id != 0) request.message = copy_of(message, local_topic);
   watches_[to].sent(std::move(request), arrival.now_ms);
   ++passages_[from].passed;
   if (from == Side::remote && message.retain) copies_.seen(message.topic, arrival.now_ms);
@@ -190,7 +205,7 @@ Relay::Outcome Relay::pass_on(const Arrival& arrival, const codec::PublishView& 
   of_qos_2_[to][message.packet_id] = message.qos == QoS::exactly_once;
   lowered_[to].reset(message.packet_id);
   if (head.qos == QoS::exactly_once) held_[to].set(message.packet_id);
-  if (head.qos == QoS::at_most_once) acknowledge(from, message);
+  if (head.qos == QoS::at_most_once) acknowledge(from, message.qos, message.packet_id);
   if (message.retain && !is_overtaken) remember_retained(from, message, name);
   return {};
 }
@@ -203,21 +218,43 @@ void Relay::remember_retained(Side from, const codec::PublishView& message,
   retained_.passed(message.topic, message.payload, watches_[Side::remote].confirm(name.two_way));
 }
 
-void Relay::drop(Side from, const codec::PublishView& message, std::string why) {
-  ++passages_[from].dropped;
-  if (message.qos != QoS::at_most_once) ++passages_[from].lost;
-  refusal_ = std::move(why);
-  acknowledge(from, message);
+mqtt::PublicationRef Relay::copy_of(const codec::PublishView& message,
+                                    std::string_view topic) const {
+  mqtt::PublicationInfo info;
+  info.qos = message.qos;
+  info.retain = message.retain;
+  if (message.message_expiry_s) info.expiry_ms = *message.message_expiry_s * 1000ULL + 1;
+  return mqtt::Publication::make(info, tenant_, topic, message.forward_properties, message.payload);
 }
 
-/// Acks a message for which the receiving broker will send no ack, such as a dropped message. With
+/// For a message that can never be forwarded. `topic` is for its dead letter.
+void Relay::give_up(Side from, const codec::PublishView& message, std::string_view topic,
+                    const std::string& why) {
+  if (message.qos != QoS::at_most_once)
+    return add_dead_letter(from, message.packet_id, copy_of(message, topic), why);
+  ++passages_[from].dropped;
+  refusal_ = why + "; it is dropped";
+}
+
+void Relay::add_dead_letter(Side from, std::uint16_t id, mqtt::PublicationRef message,
+                            const std::string& why) {
+  dead_letters_.push_back({std::move(message), why, from, id, began_ms_});
+}
+
+void Relay::stored(const DeadLetter& letter) {
+  ++passages_[letter.from].dead_letters;
+  refusal_ = letter.reason + "; it becomes a dead letter";
+  acknowledge(letter.from, letter.message->info().qos, letter.packet_id);
+}
+
+/// Acks a message for which the receiving broker will send no ack, such as a dead letter. With
 /// QoS 2, that broker may still hold the packet id from an earlier attempt. If so, the sender's
 /// PUBREL will be forwarded to release the id.
-void Relay::acknowledge(Side from, const codec::PublishView& message) {
-  if (message.qos == QoS::at_least_once) clients_[from].send(PacketType::puback, message.packet_id);
-  if (message.qos != QoS::exactly_once) return;
-  lowered_[other(from)][message.packet_id] = !held_[other(from)][message.packet_id];
-  clients_[from].send(PacketType::pubrec, message.packet_id);
+void Relay::acknowledge(Side from, QoS qos, std::uint16_t id) {
+  if (qos == QoS::at_least_once) clients_[from].send(PacketType::puback, id);
+  if (qos != QoS::exactly_once) return;
+  lowered_[other(from)][id] = !held_[other(from)][id];
+  clients_[from].send(PacketType::pubrec, id);
 }
 
 // -- acks
@@ -244,46 +281,47 @@ void Relay::completed(Side from, std::uint16_t id) {
   releasing_[from].reset(id);
 }
 
-/// Handles a PUBACK or PUBREC.
-Relay::Outcome Relay::acked(Side from, const client::Event& ack) {
+/// Handles a PUBACK or PUBREC without an error.
+void Relay::accepted(Side from, const client::Event& ack) {
   const std::uint16_t id = ack.id;
   PacketType type = ack.frame.type();
-  ReasonCode reason = ack.reason;
-  const Side to = other(from);
-  const bool refused = codec::is_error(reason);
-  const auto refusal = [&](std::string_view what) {
-    // The words of another broker may quote a payload, so they must not reach the log.
-    const bool has_words = from == Side::local && !ack.remote_text.empty();
-    return std::string(name_of(from)).append(" refuses ").append(what) + ": " +
-           codec::name(reason) + (has_words ? " (" + ack.remote_text + ")" : "");
-  };
-  if (refused && !ack.is_final && may_change_its_mind(reason))
-    return {.trouble = refusal("a message")};
+  if (const Request* message = watches_[from].find(id)) watches_[from].accepted(*message);
   std::string topic = watches_[from].answered(Request::Kind::message, id);
-  if (refused) {
-    refusal_ = refusal(message_on(topic));
-    ++passages_[to].dropped;
-    ++passages_[to].refused;
-    ++passages_[to].lost;
-  }
-  // A refusal or a PUBACK ends the handshake with this broker, even for a QoS 2 message. RabbitMQ
-  // does not support QoS 2 and answers with PUBACK. In MQTT 3.1.1, it cannot tell us so in advance.
-  const bool ends_here = refused || type == PacketType::puback;
+  // A PUBACK ends the handshake with this broker, even for a QoS 2 message. RabbitMQ does not
+  // support QoS 2 and answers with PUBACK. In MQTT 3.1.1, it cannot tell us so in advance.
+  const bool ends_here = type == PacketType::puback;
   if (ends_here) held_[from].reset(id);
   if (of_qos_2_[from][id]) {
     lowered_[from][id] = ends_here;
     if (!ends_here) received_[from][id] = std::move(topic);
     type = PacketType::pubrec;
   } else if (type == PacketType::pubrec && !topic.empty()) {  // PUBREC for a QoS 1 message
-    releasing_[from][id] = !refused;
-    if (!refused) clients_[from].send(PacketType::pubrel, id);
+    releasing_[from].set(id);
+    clients_[from].send(PacketType::pubrel, id);
     type = PacketType::puback;
   }
-  if (refused && !codec::reason_allowed(type, static_cast<std::uint8_t>(reason))) {
-    reason = ReasonCode::unspecified_error;
-  }
-  clients_[to].send(type, id, refused ? reason : ReasonCode::success);
-  return {};
+  clients_[other(from)].send(type, id);
+}
+
+/// Handles one with an error. The sender never learns of it, because it would drop the message. If
+/// the message has to wait, the connection stays open for the opposite direction.
+void Relay::refused(const Arrival& arrival, const client::Event& ack) {
+  const Side by = arrival.from;
+  PendingRequests& pending = watches_[by];
+  const Request* message = pending.find(ack.id);
+  if (message == nullptr) return;
+  // The words of another broker may quote a payload, so they must not reach the log.
+  const bool has_words = by == Side::local && !ack.remote_text.empty();
+  const std::string why = " refuses " + message->text() + ": " + codec::name(ack.reason) +
+                          (has_words ? " (" + ack.remote_text + ")" : "");
+  if (!ack.is_final && may_change_its_mind(ack.reason))
+    return pending.hold(why, true, arrival.now_ms);
+  // A broker that denies everything has a wrong ACL, or the bridge a wrong login.
+  if (by == Side::remote && ack.reason == ReasonCode::not_authorized && !pending.denied(*message))
+    return pending.hold(why, false, arrival.now_ms);
+  held_[by].reset(ack.id);
+  add_dead_letter(other(by), ack.id, message->message, name_of(by) + why);
+  pending.answered(Request::Kind::message, ack.id);
 }
 
 }  // namespace skald::bridge

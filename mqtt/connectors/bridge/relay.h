@@ -1,7 +1,7 @@
 // Carries messages between the two sides of a bridge without storing any of them.
 //
 // Pure. A forwarded message keeps its packet id, and its PUBACK, PUBREC, PUBREL and PUBCOMP are
-// forwarded, too. The bridge itself acks only messages that it drops or whose QoS is downgraded. So
+// forwarded, too. The bridge itself acks only dead letters, copies, and downgraded messages. So
 // the two brokers do one handshake with each other, and their sessions hold all of its state. If
 // the bridge dies between two steps, the sender repeats the last step and the receiver knows the
 // packet id: nothing is lost, and no QoS 2 message is duplicated.
@@ -31,12 +31,21 @@ namespace skald::bridge {
 /// Counters for the messages of one direction.
 struct DirectionCounters {
   std::uint64_t passed = 0;
-  std::uint64_t dropped = 0;
-  // Messages that were dropped because they made the receiving broker close the connection. They
-  // also count in `dropped`.
+  std::uint64_t dropped = 0;       // of QoS 0
+  std::uint64_t dead_letters = 0;  // of QoS 1 and 2
+  // Those of both that have made the receiving broker close the connection.
   std::uint64_t set_aside = 0;
-  std::uint64_t refused = 0;  // by a negative ack of the receiving broker; also in `dropped`
-  std::uint64_t lost = 0;     // those in `dropped` that had QoS 1 or 2
+};
+
+/// A message of QoS 1 or 2 that can never be forwarded.
+struct DeadLetter {
+  /// Has its topic at the local node, if there is one. Its expiry_ms is a duration.
+  mqtt::PublicationRef message;
+  std::string reason;
+  // Its sender awaits the ack of this id, on the connection that began at this time.
+  Side from = Side::local;
+  std::uint16_t packet_id = 0;
+  std::uint64_t connection_ms = 0;
 };
 
 class Relay {
@@ -77,13 +86,10 @@ class Relay {
   Both<Link> links() const { return {link_to(Side::local), link_to(Side::remote)}; }
   /// The counters for messages from this side.
   const DirectionCounters& passage(Side from) const { return passages_[from]; }
-  /// The dropped messages of both directions, without those for which the local broker got a
-  /// negative ack: it counts those itself.
-  std::uint64_t own_drops() const {
-    return passages_[Side::local].dropped - passages_[Side::local].refused +
-           passages_[Side::remote].dropped;
-  }
-  /// Returns and clears the reason why the last message was dropped; empty if there is none. QoS 0
+  std::vector<DeadLetter> take_dead_letters() { return std::exchange(dead_letters_, {}); }
+  /// Acknowledges the message to its sender. Requires: it has come on the present connection.
+  void stored(const DeadLetter& letter);
+  /// Returns and clears the reason why the last message was given up; empty if there is none. QoS 0
   /// messages that are dropped because of a full output buffer leave no reason.
   std::string take_refusal() { return std::exchange(refusal_, {}); }
 
@@ -114,14 +120,21 @@ class Relay {
   bool is_known_copy(const codec::PublishView& message, std::string_view local_topic) const;
   void remember_retained(Side from, const codec::PublishView& message,
                          const TopicMap::Translation& name);
-  void drop(Side from, const codec::PublishView& message, std::string why);
-  void acknowledge(Side from, const codec::PublishView& message);
+  mqtt::PublicationRef copy_of(const codec::PublishView& message, std::string_view topic) const;
+  void give_up(Side from, const codec::PublishView& message, std::string_view topic,
+               const std::string& why);
+  void add_dead_letter(Side from, std::uint16_t id, mqtt::PublicationRef message,
+                       const std::string& why);
+  void acknowledge(Side from, codec::QoS qos, std::uint16_t id);
   Outcome released(const Arrival& arrival, std::uint16_t id);
   void completed(Side from, std::uint16_t id);
-  Outcome acked(Side from, const client::Event& ack);
+  void accepted(Side from, const client::Event& ack);
+  void refused(const Arrival& arrival, const client::Event& ack);
 
   TopicMap topics_;
+  std::uint64_t began_ms_ = 0;
   std::uint64_t former_ms_ = 0;
+  const std::string tenant_;
   const decltype(Settings::retained) stored_;
   const std::string state_topic_;  // the bridge's state topic at this node
   Both<PendingRequests> watches_;
@@ -131,12 +144,13 @@ class Relay {
   Both<client::Client> clients_{client::Client("the bridge"), client::Client("the bridge")};
   Both<DirectionCounters> passages_;
   std::string refusal_;
+  std::vector<DeadLetter> dead_letters_;
   Both<Ids> held_{};
   Both<Ids> releasing_;
   /// For each receiving side, one bit per packet id. It is set if the last message with that id
   /// reached the bridge with QoS 2.
   Both<Ids> of_qos_2_;
-  /// For each receiving side, the ids of QoS 2 messages that were dropped, refused or downgraded.
+  /// For each receiving side, the ids of QoS 2 messages that were given up or downgraded.
   /// The receiving broker expects no PUBREL for them, so the bridge sends the PUBCOMP itself.
   Both<Ids> lowered_;
   /// For each receiving side, the topics of the QoS 2 messages that are between PUBREC and PUBREL,

@@ -7,7 +7,9 @@
 #include <string>
 #include <string_view>
 
+#include "config/base/release.h"
 #include "config/options.h"
+#include "config/queues.h"
 #include "mqtt/state/retain/entry.h"
 
 namespace skald::bridge {
@@ -17,6 +19,7 @@ std::string state_topic_of(std::string_view name);
 
 struct Settings {
   config::BridgeOptions options;
+  std::uint32_t level = kLevelNow;        // of the cluster
   std::uint32_t max_packet_size = 0;      // the local node's Maximum Packet Size
   std::uint16_t receive_maximum = 65535;  // the local node's Receive Maximum
   std::uint16_t send_maximum = 65535;     // its `mqtt.max_inflight`
@@ -25,14 +28,15 @@ struct Settings {
   std::function<Retained(std::string_view topic)> retained = [](std::string_view) {
     return Retained{};
   };
-  /// True if the local node has a route from this filter to the bridge's session.
-  std::function<bool(std::string_view filter)> has_route = [](std::string_view) { return true; };
+  /// True if the local node has set the routes to the bridge's session (routes.h).
+  std::function<bool()> has_routes = [] { return true; };
 
   /// Requires: `options` are those of a configuration that was accepted.
   static Settings of(const config::BridgeOptions& options, const config::MqttOptions& mqtt);
   /// True if the bridge must not connect to the other broker, so that its messages wait.
   bool only_collects() const { return options.paused || !options.lacks.empty(); }
 
+  std::string tenant() const { return std::string(config::tenant_of({.tenant = options.tenant})); }
   /// The bridge's client id at its own node. No other client can have it: see auth::kOwnClientIds.
   std::string local_client_id() const { return "$bridge/" + options.name; }
   const std::string& remote_client_id() const {

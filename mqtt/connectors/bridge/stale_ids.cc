@@ -18,9 +18,11 @@ StaleIds::Next StaleIds::begin(const LocalSession& session) {
   }
   relay_.held(Side::remote).reset(0);  // not a packet id
   if (session.is_new() && relay_.held(Side::remote).any()) {
+    // Without the note, the session would no longer look new once it has a subscription.
     has_note_ = true;
+    relay_.client(Side::local).send(codec::Subscribe{2, 0, {{std::string(kReleaseNote), {}}}, {}});
     release(Side::remote);
-    return Next::collect;
+    return Next::wait;
   }
   if (has_note_) return released();
   if (!session.holds_ids) return Next::forward;

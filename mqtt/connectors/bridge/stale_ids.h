@@ -35,10 +35,7 @@ class StaleIds {
   /// The step that the Bridge takes after begin() or take().
   enum class Next : std::uint8_t {
     wait,
-    forward,  ///< no id is stale; a packet that was passed to take() is still to be handled
-    /// Subscribe at the local node, with kReleaseNote first, and wait. The session then collects
-    /// messages during the release.
-    collect,
+    forward,    ///< no id is stale; a packet that was passed to take() is still to be handled
     lost,       ///< the other broker has turned out to have a new session; wait
     reconnect,  ///< the ids are released
   };

@@ -87,7 +87,7 @@ void Subscriber::plan(std::size_t index) {
   const Filter& filter = filters_[index];
   const Link& link = links_[side_];
   const bool v5 = link.version == codec::Version::v5;
-  codec::SubscriptionOptions options{.qos = filter.wanted.qos,
+  codec::SubscriptionOptions options{.qos = std::min(filter.wanted.qos, link.max_qos),
                                      .no_local = true,
                                      .retain_as_published = true,
                                      .retain_handling = retain_handling(filter)};
@@ -115,7 +115,6 @@ void Subscriber::plan(std::size_t index) {
 }
 
 RetainHandling Subscriber::retain_handling(const Filter& filter) const {
-  if (replay_ == Replay::none) return RetainHandling::do_not_send;
   if (links_[side_].fresh || replay_ == Replay::all) return RetainHandling::send;
   // If the bridge cannot publish with RETAIN on the opposite side, do not request retained
   // messages. Subscribers there would get them as new messages after every reconnect.

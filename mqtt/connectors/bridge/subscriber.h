@@ -34,7 +34,6 @@ class Subscriber {
   void forget();
   /// The retained messages that a connection asks for.
   enum class Replay : std::uint8_t {
-    none,
     missed,  // only retained messages that the session has not queued, such as QoS 0
     own,     // all except those that the bridge itself has published
     all,     // all of them, because the opposite side has lost its session and perhaps its data

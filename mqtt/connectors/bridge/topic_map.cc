@@ -4,32 +4,29 @@
 #include <functional>
 #include <set>
 
+#include "config/base/release.h"
 #include "config/bridges.h"
 #include "mqtt/access/auth/filters.h"
 #include "mqtt/connectors/bridge/former_topics.h"
 #include "mqtt/protocol/codec/packets.h"
-#include "mqtt/protocol/topic/streams.h"
 #include "mqtt/protocol/topic/topic.h"
 
 namespace skald::bridge {
 
 static_assert(config::kMaxBridgeTopics <= TopicMap::kIdsPerVersion);
 
-bool needs_route(std::string_view filter) {
-  return !filter.starts_with("$SYS") && !topic::is_shared(filter) && !topic::is_stream(filter);
+TopicMap::TopicMap(const config::BridgeOptions& options, std::uint32_t level) {
+  const std::uint8_t qos = allows(level, Feature::bridge_keeps_qos) ? 2 : 0;
+  add_version(options.topics, qos);
+  for (const TopicLines& lines : versions_in(options.former_topics)) add_version(lines, qos);
 }
 
-TopicMap::TopicMap(const config::BridgeOptions& options) {
-  add_version(options.topics);
-  for (const TopicLines& lines : versions_in(options.former_topics)) add_version(lines);
-}
-
-void TopicMap::add_version(const std::vector<std::string>& lines) {
+void TopicMap::add_version(const std::vector<std::string>& lines, std::uint8_t default_qos) {
   Both<std::vector<Rule>> rules;
   for (const std::string& line : lines) {
     const Result<config::BridgeTopic> one = config::parse_bridge_topic(line);
     if (!one) continue;
-    const auto qos = static_cast<codec::QoS>(one->qos);
+    const auto qos = static_cast<codec::QoS>(one->qos.value_or(default_qos));
     const std::string &here = one->local_prefix, &there = one->remote_prefix;
     if (one->out) rules[Side::local].push_back({one->local_filter(), qos, here, there});
     if (one->in) rules[Side::remote].push_back({one->remote_filter(), qos, there, here});

@@ -19,17 +19,13 @@
 
 namespace skald::bridge {
 
-/// False for the filters that may work without a route to the session: those of $SYS, of shared
-/// groups and of streams.
-bool needs_route(std::string_view filter);
-
 class TopicMap {
  public:
   /// The subscription identifiers of one version begin at a multiple of this.
   static constexpr std::uint32_t kIdsPerVersion = 1024;
 
-  /// Takes `topics` and `former_topics`.
-  explicit TopicMap(const config::BridgeOptions& options);
+  /// Takes `topics` and `former_topics`. `level` is that of the cluster.
+  TopicMap(const config::BridgeOptions& options, std::uint32_t level);
 
   struct Wanted {
     std::string filter;
@@ -74,7 +70,7 @@ class TopicMap {
     std::uint32_t first_id = 0;
   };
 
-  void add_version(const std::vector<std::string>& lines);
+  void add_version(const std::vector<std::string>& lines, std::uint8_t default_qos);
 
   // By the side that messages come from. The present version is the first, and the oldest the last.
   Both<std::vector<Version>> versions_;
