@@ -3,10 +3,11 @@
 #include <utility>
 
 #include "actors/messages/lifecycle.h"
+#include "actors/messages/loop.h"
 #include "actors/process/entropy.h"
 #include "actors/process/log.h"
 #include "config/base/assert.h"
-#include "config/queues.h"
+#include "config/sinks.h"
 #include "kv/host/store_id.h"
 #include "mqtt/state/inbox/keys.h"
 
@@ -18,6 +19,12 @@ constexpr timeval kTick{0, 100'000};
 /// The maximum number of reads on each connection before other bridges get their turn. If input is
 /// left, the socket's event fires again.
 constexpr int kTurns = 16;
+
+/// Loop actor -> bridge: the answer to StoreDeadLetter.
+struct DeadLetterStored {
+  bridge::DeadLetter letter;
+  bool is_stored = false;
+};
 
 }  // namespace
 
@@ -34,6 +41,10 @@ Handlers BridgeActor::make_handlers() {
     });
   }
   return {[this](const BridgeWanted& wanted) { take(wanted); },
+          [this](const DeadLetterStored& one) {
+            if (core_) core_->stored(one.letter, one.is_stored, now_ms());
+            settle();
+          },
           [this](Stop) {
             end();
             return Stopped{"bridge"};
@@ -54,6 +65,15 @@ void BridgeActor::take(const BridgeWanted& wanted) {
   tick();
 }
 
+void BridgeActor::store(const bridge::DeadLetter& letter) {
+  const auto done = [self = caf::actor_cast<caf::actor>(ctrl()), letter](bool is_stored) {
+    send_to(self, DeadLetterStored{letter, is_stored});
+  };
+  send_to(node_.loop_actors.front(),
+          StoreDeadLetter{config::dead_queue_of(core_->settings().options).name, letter.message,
+                          letter.reason, done});
+}
+
 void BridgeActor::end() {
   take({});
   if (tick_event_ != nullptr) event_free(std::exchange(tick_event_, nullptr));
@@ -70,8 +90,7 @@ void BridgeActor::tick() {
   if (!core_) return;
   const bridge::Settings& settings = core_->settings();
   const config::BridgeOptions& options = settings.options;
-  const std::string key = inbox::inbox_prefix(
-      {std::string(config::tenant_of({.tenant = options.tenant})), settings.local_client_id()});
+  const std::string key = inbox::inbox_prefix({settings.tenant(), settings.local_client_id()});
   // mqtt/connectors/bridge/bridge.h explains what happens if two nodes run the same bridge.
   if (node_.runs({setup::Kind::bridge, {}, options.name}, key)) {
     core_->start(now_ms());
@@ -97,6 +116,7 @@ void BridgeActor::settle() {
     core_->set_taken(streams_[Side::remote]->taken());
   }
   for (const Side side : {Side::remote, Side::local}) streams_[side]->watch(core_->reads(side));
+  for (const bridge::DeadLetter& letter : core_->take_dead_letters()) store(letter);
   for (const bridge::LogLine& line : core_->take_lines()) {
     log_notice({line.warning ? Notice::Level::warning : Notice::Level::info, line.text});
   }
@@ -146,9 +166,9 @@ bool BridgeActor::read(Side side) {
 void BridgeActor::report() {
   const bridge::DirectionCounters& out = core_->passage(Side::local);
   const bridge::DirectionCounters& in = core_->passage(Side::remote);
-  node_.drops.add(config::tenant_of({.tenant = core_->settings().options.tenant}),
-                  mqtt::Drop::by_bridge, core_->own_drops() - reported_drops_);
-  reported_drops_ = core_->own_drops();
+  const std::uint64_t drops = out.dropped + in.dropped;
+  node_.drops.add(core_->settings().tenant(), mqtt::Drop::by_bridge,
+                  drops - std::exchange(reported_drops_, drops));
   node_.bridges.set(core_->settings().options.name,
                     {.up = core_->is_up(),
                      .connects = core_->connects(),
@@ -156,7 +176,7 @@ void BridgeActor::report() {
                      .received = in.passed,
                      .sent_dropped = out.dropped,
                      .received_dropped = in.dropped,
-                     .lost = out.lost + in.lost,
+                     .dead_letters = out.dead_letters + in.dead_letters,
                      .sent_set_aside = out.set_aside,
                      .received_set_aside = in.set_aside,
                      .sent_stuck = core_->is_stuck(Side::local) ? 1U : 0U,

@@ -35,6 +35,7 @@ class BridgeActor final : public Pinned {
 
   static void on_tick(evutil_socket_t fd, short what, void* self) noexcept;
   void take(const BridgeWanted& wanted);
+  void store(const bridge::DeadLetter& letter);
   void tick();
   /// Carries out the core's requests until no immediate work is left.
   void settle();

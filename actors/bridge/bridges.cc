@@ -2,7 +2,7 @@
 
 #include "actors/bridge/bridge_actor.h"
 #include "actors/state/node_view.h"
-#include "config/queues.h"
+#include "mqtt/connectors/bridge/routes.h"
 
 namespace skald::actors {
 
@@ -22,7 +22,8 @@ void Bridges::set(const config::Options& options, const caf::actor& acceptor) {
   for (const config::BridgeOptions& wanted : options.bridges) {
     gone.erase(wanted.name);
     Running& bridge = all_[wanted.name];
-    if (bridge.options == wanted) continue;
+    const std::uint32_t level = node_.level;
+    if (std::exchange(bridge.level, level) == level && bridge.options == wanted) continue;
     if (!bridge.actor) {
       if (!loop_) {
         loop_ = std::make_unique<Loop>(system_, 0, "bridges");
@@ -34,13 +35,12 @@ void Bridges::set(const config::Options& options, const caf::actor& acceptor) {
     bridge.options = wanted;
     const auto settings =
         std::make_shared<bridge::Settings>(bridge::Settings::of(wanted, options.mqtt));
-    const std::string tenant(config::tenant_of({.tenant = wanted.tenant}));
-    settings->retained = [&node = node_, tenant](std::string_view topic) {
+    settings->level = level;
+    settings->retained = [&node = node_, tenant = settings->tenant()](std::string_view topic) {
       return retained_at(node, tenant, topic);
     };
-    settings->has_route = [&node = node_, tenant,
-                           id = settings->local_client_id()](std::string_view filter) {
-      return NodeView(node).receivers().routes.find_inbox(tenant, filter, id) != nullptr;
+    settings->has_routes = [&node = node_, routes = bridge::Routes(*settings)] {
+      return routes.are_set_in(NodeView(node).receivers().routes);
     };
     core_.send(bridge.actor, BridgeWanted{settings});
   }

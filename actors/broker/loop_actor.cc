@@ -21,6 +21,7 @@
 #include "config/base/assert.h"
 #include "kv/host/requests.h"
 #include "mqtt/broker/definitions/file_edits.h"
+#include "mqtt/broker/queues/declared_queues.h"
 #include "mqtt/broker/streams/journal_calls.h"
 #include "mqtt/broker/wire/loop_codec.h"
 #include "mqtt/node/stores/ready.h"
@@ -121,6 +122,11 @@ Handlers LoopActor::make_handlers() {
       [this](const WriteJournal& write) { input([&] { write_journal(write); }); },
       [this](const Announce& one) {
         input([&] { broker_.announce(node_.options.admin.tenant, one.topic, one.payload); });
+      },
+      [this](const StoreDeadLetter& one) {
+        input([&] {
+          broker_.declared_queues().add_dead_letter(one.queue, one.message, one.reason, one.done);
+        });
       },
       [this](const OperatorCommand& command) { input([&] { execute(command); }); },
       [this](const SysUpdate& update) { input([&] { broker_.on_sys(update); }); },

@@ -1,6 +1,7 @@
 // Messages to a loop actor from other loops, the monitor and the admin actor.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -40,6 +41,14 @@ struct JournalWritten {
 struct Announce {
   std::string topic;
   std::string payload;
+};
+
+/// Bridge -> first loop actor: see DeclaredQueues::add_dead_letter().
+struct StoreDeadLetter {
+  std::string queue;
+  mqtt::PublicationRef message;
+  std::string reason;
+  std::function<void(bool)> done;
 };
 
 }  // namespace skald::actors

@@ -55,9 +55,9 @@ void add_readings(const NodeState& node, problem::Readings& now) {
   for (const auto& [name, bridge] : node.bridges.all()) {
     now.bridges.push_back({name,
                            bridge.troubles.empty() ? "" : bridge.troubles.front(),
-                           bridge.sent_dropped + bridge.received_dropped - bridge.lost,
+                           bridge.sent_dropped + bridge.received_dropped,
                            {},
-                           bridge.lost});
+                           bridge.dead_letters});
   }
 }
 

@@ -216,7 +216,8 @@ class Node {
   /// actor that has ended unexpectedly, or an empty string. Call it five times a second.
   std::string look() {
     send_to(state_.route_keeper, Tick{});
-    if (rules_.look()) {
+    const std::uint32_t level = state_.level;
+    if (const bool is_raised = std::exchange(level_, level) != level; rules_.look() || is_raised) {
       rules_.await_queues_of_sinks();
       run_sinks_and_bridges();
     }
@@ -664,6 +665,7 @@ class Node {
   std::optional<Membership> membership_;
   std::unique_ptr<Network> network_;
   Bridges bridges_{system_, state_, core_};
+  std::uint32_t level_ = 0;  // at the last look()
   Sinks sinks_;
 };
 

@@ -17,7 +17,7 @@ struct BridgeStats {
   std::uint64_t received = 0;
   std::uint64_t sent_dropped = 0;
   std::uint64_t received_dropped = 0;
-  std::uint64_t lost = 0;  // the dropped messages of QoS 1 or 2
+  std::uint64_t dead_letters = 0;
   std::uint64_t sent_set_aside = 0;
   std::uint64_t received_set_aside = 0;
   std::uint64_t sent_stuck = 0;  // 1 if sending is stuck, otherwise 0

@@ -94,7 +94,8 @@ struct BrokerParts {
   QueueAppends appends{loop, queues, open, stored_limits};
   DeclaredQueues declared{loop, queues};
   DeclaredStreams streams{loop, inbox, queues};
-  FileEdits edits{loop, declared, streams};
+  BridgeSessions bridges{loop, inbox, queues, tenant_limits};
+  FileEdits edits{loop, declared, streams, bridges};
   FilterWatch filters{loop, traffic};
   StreamFetches fetches{loop};
   Histories histories{loop, fetches};

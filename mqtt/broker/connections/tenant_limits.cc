@@ -37,6 +37,7 @@ session::Limits for_own_client(auth::ClientKind kind, session::Limits limits) {
   if (kind == auth::ClientKind::bridge) {
     // The configuration limits a bridge's filters, and its notes must not displace any of them.
     limits.max_subscriptions = UINT32_MAX;
+    limits.wildcard_available = true;          // the node has set their routes already
     limits.refuses_by_ack = true;              // so that it knows which message can never pass
     limits.subscription_ids_available = true;  // see mqtt/connectors/bridge/topic_map.h
   }

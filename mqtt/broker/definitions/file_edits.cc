@@ -37,6 +37,7 @@ setup::Author FileEdits::author() const {
 }
 
 bool FileEdits::is_pending(const setup::Id& id, const setup::Definition& said) {
+  if (id.kind == setup::Kind::bridge) return true;  // only the first loop knows its routes
   if (id.kind == setup::Kind::tenant || id.kind > setup::Kind::sink) return false;
   if (!setup::is_merged(said, setup::origin_in(table(), id), {loop_.node.epoch.node},
                         file_->defaults_of(id)))
@@ -70,8 +71,8 @@ void FileEdits::tick() {
     members_ = std::move(members);
     forget_ms_ = loop_.now_ms + kForgetFilesMs;
   }
-  is_due_ |= waits_ || states_.has_news() || level_ != loop_.node.shared.level() ||
-             (forget_ms_ && *forget_ms_ <= loop_.now_ms);
+  is_due_ |= waits_ || states_.has_news() || !bridges_.are_set() ||
+             level_ != loop_.node.shared.level() || (forget_ms_ && *forget_ms_ <= loop_.now_ms);
 }
 
 void FileEdits::on_stored(bool is_stored) {
@@ -100,6 +101,7 @@ void FileEdits::look() {
       list_names(pass);
     }
     declare_queues_of_sinks(pass);
+    pass.waits |= bridges_.follow(table(), [this] { is_due_ = true; });
   } else if (is_new_ && !file_->tables.empty()) {
     loop_.ready.notices.push_back(
         {Notice::Level::warning,
@@ -158,10 +160,13 @@ void FileEdits::merge(const setup::Id& id, const setup::State& said, Pass& pass)
   setup::store(table(), id, merged->state, merged->origin, pass.changes);
 }
 
-/// Every core node does this, so the queues follow their sink whichever node has changed it.
+/// Every core node does this, so the queues follow their sink or bridge whichever node has changed
+/// it.
 void FileEdits::declare_queues_of_sinks(Pass& pass) {
-  for (const auto& [sink, definition] : setup::all_of(table(), setup::Kind::sink)) {
-    for (const auto& queue : config::all_queues(config::options_with(sink, definition))) {
+  setup::Definitions owners = setup::all_of(table(), setup::Kind::sink);
+  owners.merge(setup::all_of(table(), setup::Kind::bridge));
+  for (const auto& [owner, definition] : owners) {
+    for (const auto& queue : config::all_queues(config::options_with(owner, definition))) {
       const setup::Id id = id_of(queue);
       if (auth::is_deleted_tenant(loop_.authority.directory().tenant_state(id.tenant))) continue;
       config::Options wanted;

@@ -1,5 +1,5 @@
-// Brings the edits of this node's file into the cluster, and gives each sink its queues
-// (docs/internals/set-up.md).
+// Brings the edits of this node's file into the cluster, and gives each sink and bridge its queues
+// and routes (docs/internals/set-up.md).
 //
 // A part of the loop's broker. Only the first loop writes. It compares the file with the cluster
 // whenever one of them has changed, and every write is a compare-and-set, so a failed one is simply
@@ -8,6 +8,7 @@
 
 #include <set>
 
+#include "mqtt/broker/definitions/bridge_sessions.h"
 #include "mqtt/broker/definitions/declared_states.h"
 #include "mqtt/setup/merge.h"
 
@@ -15,8 +16,11 @@ namespace skald::broker {
 
 class FileEdits {
  public:
-  FileEdits(LoopState& loop, DeclaredQueues& queues, DeclaredStreams& streams)
-      : loop_(loop), states_(loop, queues, streams, [this] { is_due_ = true; }) {}
+  FileEdits(LoopState& loop, DeclaredQueues& queues, DeclaredStreams& streams,
+            BridgeSessions& bridges)
+      : loop_(loop),
+        states_(loop, queues, streams, [this] { is_due_ = true; }),
+        bridges_(bridges) {}
 
   /// Call this at startup and after a reload.
   void set(setup::FileRef file);
@@ -25,7 +29,8 @@ class FileEdits {
   bool go_on() { return is_due_ && (look(), true); }
   /// The answer to Ready::records.
   void on_stored(bool is_stored);
-  /// True at startup while the file's edits are under way, so that no publish misses a new queue.
+  /// True at startup while the file's edits are under way, so that no publish misses a new queue
+  /// or bridge.
   bool holds_clients();
 
  private:
@@ -48,6 +53,7 @@ class FileEdits {
 
   LoopState& loop_;
   DeclaredStates states_;
+  BridgeSessions& bridges_;
   setup::FileRef file_;
   std::set<setup::Id> skipped_;  // whose edits in this file have conflicted
   std::uint64_t revision_ = 0;   // of the records at the last comparison

@@ -199,8 +199,10 @@ void ClientPublishes::receive(Connection& from, mqtt::PublicationView& publicati
   if (is_sample) [[unlikely]]
     parts_.traffic.keep_value(from.identity(), session.client_id(), publication);
   if (session.limits().publisher_properties) [[unlikely]] {
-    add_publisher_properties(publication, {session.client_id(), from.identity()->user},
-                             loop_.node.shared.wall_time(), properties_);
+    if (!add_publisher_properties(publication, {session.client_id(), from.identity()->user},
+                                  loop_.node.shared.wall_time(), properties_) &&
+        publication.info.qos != QoS::at_most_once)
+      return void(refuse(from, publication, ReasonCode::quota_exceeded, kTooManyProperties));
   }
   if (!pass_on(from, publication)) return;
   if (from.sources != 0 && parts_.direct.serves(from)) [[unlikely]]

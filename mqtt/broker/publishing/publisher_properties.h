@@ -9,6 +9,9 @@
 
 namespace skald::broker {
 
+inline constexpr const char* kTooManyProperties =
+    "the message has too many or too long user properties, with those of publisher_properties";
+
 struct PublisherNames {
   std::string_view client_id;
   std::string_view user;          ///< empty for an anonymous client
@@ -17,7 +20,8 @@ struct PublisherNames {
 
 /// Adds user properties with the publisher's names and the time, replacing any of the same names
 /// that the publisher has sent. Afterwards the publication's properties point into `buffer`.
-void add_publisher_properties(mqtt::PublicationView& publication, const PublisherNames& names,
+/// Returns false if they are then beyond the limits of the codec, so that no bridge could read them.
+bool add_publisher_properties(mqtt::PublicationView& publication, const PublisherNames& names,
                               WallTime wall, std::string& buffer);
 
 }  // namespace skald::broker

@@ -10,6 +10,8 @@
 #include "mqtt/connectors/sink/sink_list.h"
 #include "mqtt/setup/stored.h"
 #include "mqtt/state/cleanup_guards.h"
+#include "mqtt/state/queue/block.h"
+#include "mqtt/state/queue/dead_letter.h"
 #include "mqtt/state/queue/names.h"
 
 namespace skald::broker {
@@ -198,6 +200,25 @@ void DeclaredQueues::follow_sinks() {
     loop_.dispatch.set_sinks(sinks_ + stored_sinks_);
 }
 
+void DeclaredQueues::add_dead_letter(std::string_view queue, const mqtt::PublicationRef& message,
+                                     std::string_view reason,
+                                     const std::function<void(bool)>& done) {
+  const dist::QueueReceiver* const target = loop_.dispatch.declared(message->tenant(), queue);
+  if (target == nullptr) return done(false);
+  mqtt::PublicationView letter = mqtt::PublicationView::of(message);
+  letter.info.stamp_ms = loop_.now_ms;
+  if (letter.info.expiry_ms != 0) letter.info.expiry_ms += loop_.now_ms;
+  letter.info.marks = queue::kUnmarked;
+  std::string properties;
+  queue::mark(letter, properties, queue.substr(config::kSinkDeadQueue.size()), reason);
+  queue::Append append{.route = target->incarnation,
+                       .timeout_ms = loop_.node.options.mqtt.receiver_timeout_ms()};
+  queue::add_message(append, letter);
+  calls_.call(letter.tenant, target->queue, std::move(append), [done](const Answer& answer) {
+    done(answer.result == Answer::Result::done && answer.left_out.empty());
+  });
+}
+
 // -- commands
 
 /// Refuses a command for the queue of a sink, because FileEdits would undo it.
@@ -205,7 +226,10 @@ Status DeclaredQueues::check_not_of_sink(std::string_view tenant, const std::str
   for (const QueueOptions& one : in_force_) {
     if (config::is_of_a_sink(one.name) && config::tenant_of(one) == tenant &&
         one.name == queue::name_in(id))
-      return Error{"the queue " + one.name + " belongs to a [[sink]]; `sink remove` deletes that"};
+      return Error{"the queue " + one.name +
+                   (one.name.starts_with(config::kBridgeDeadQueue)
+                        ? " belongs to a [[bridge]]; `bridge remove` deletes that"
+                        : " belongs to a [[sink]]; `sink remove` deletes that")};
   }
   return {};
 }
@@ -254,7 +278,13 @@ void DeclaredQueues::command(const std::string& tenant, const std::string& name,
                                        : std::holds_alternative<queue::Purge>(operation);
   if (id == queue::kDelayedId && !drops)
     return told(Error{"delayed messages can only be dropped or purged"});
-  if (remove != nullptr && remove->to == queue::Remove::To::origin &&
+  const bool moves_back = remove != nullptr ? remove->to == queue::Remove::To::origin
+                                            : std::holds_alternative<queue::MoveBack>(operation);
+  if (moves_back && queue::name_in(id).starts_with(config::kBridgeDeadQueue)) {
+    return told(Error{"the dead letters of a bridge cannot move back; subscribe to " +
+                      queue::alias_of(queue::name_in(id)) + ", and publish them again"});
+  }
+  if (remove != nullptr && moves_back &&
       !topic::parse_filter(id).filter.starts_with(config::kDeadLetters) &&
       loop_.dispatch.dead_letter_sources(tenant, bare).empty()) {
     return told(Error{config::quoted(name) + " gets no dead letters; name the queue that does"});

@@ -38,6 +38,11 @@ class DeclaredQueues {
   void command(const std::string& tenant, const std::string& name, queue::Operation operation,
                Told told, bool only_checks = false);
 
+  /// Stores a bridge::DeadLetter, and tells whether the queue has taken it. Only the queue's own
+  /// limit applies. Otherwise a bridge whose backlog has filled its tenant could not drain.
+  void add_dead_letter(std::string_view queue, const mqtt::PublicationRef& message,
+                       std::string_view reason, const std::function<void(bool)>& done);
+
   // For DeclaredStates. These bypass the tenant's limits, as the node's file does.
   void describe(const std::string& tenant, const std::string& name, Declarations::Described done);
   /// Does nothing unless it still has this version.

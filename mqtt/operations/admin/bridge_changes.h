@@ -3,9 +3,13 @@
 
 #include "mqtt/operations/admin/blocking_calls.h"
 #include "mqtt/operations/admin/node.h"
+#include "mqtt/operations/admin/operations/clients.h"
 #include "mqtt/setup/plan.h"
 
 namespace skald::admin {
+
+/// The session that ends because its bridge is removed, or moves to another tenant.
+std::optional<ClientName> session_ended_by(const setup::Step& step);
 
 /// Says which messages the step would lose or leave behind; empty if none. Blocks while it asks for
 /// the bridge's session. Requires: the step is about a bridge.

@@ -35,10 +35,10 @@ Question command_for(const setup::Step& step) {
                    std::to_string(one.replay_rate), one.filter};
 }
 
-/// The two queues of the step's sink: that of its dead letters, and its own.
+/// The queues of the step's sink or bridge: that of its dead letters, and then the sink's own.
 setup::Definitions queues_of(const setup::Step& step) {
   config::Options queues;
-  if (step.id.kind == setup::Kind::sink) {
+  if (step.id.kind == setup::Kind::sink || step.id.kind == setup::Kind::bridge) {
     queues.queues =
         config::all_queues(config::options_with(step.id, step.after ? *step.after : *step.before));
   }
@@ -348,13 +348,14 @@ class SetUpRun {
     const auto lacks = setup::lacking_in(*options);
     if (lacks.contains(step.id)) note("this node cannot run it: " + lacks.at(step.id));
     if (step.id.kind == setup::Kind::bridge) {
-      if (!step.after) return;
+      if (const auto ended = session_ended_by(step)) std::ignore = calls_.ask(EndSession{*ended});
+    }
+    if (step.id.kind == setup::Kind::bridge && step.after) {
       // The empty commit returns when all other nodes have the routes, too.
       if (!await_bridge([&] { return is_collecting(step, node_); }) || !calls_.commit({}))
         return note("it does not collect by its topics yet; `bridges` tells why");
       if (!step.after->contains("paused") && !await_bridge([&] { return is_up(step.id.name); }))
         note("it is not connected yet; `bridges` tells why");
-      return;
     }
     const setup::Definitions queues = queues_of(step);
     const bool is_known = await([&] {

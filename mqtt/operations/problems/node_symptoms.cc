@@ -151,10 +151,9 @@ void add_integrations(const Readings& before, const Readings& now, Symptoms& to)
       to.add(Kind::messages_skipped, {}, "bridge " + bridge.name,
              "it drops messages of QoS 0 that it cannot pass on, or for a slow link", count);
     }
-    if (const auto count = newly_dropped(before.bridges, bridge, &Readings::Integration::lost)) {
-      to.add(Kind::messages_dropped, {}, "bridge " + bridge.name,
-             "it drops acknowledged messages that are refused, too large, or not in its `topics`",
-             count);
+    if (const auto count = newly_dropped(before.bridges, bridge, &Readings::Integration::dead)) {
+      to.add(Kind::dead_letters, {}, "dead:bridge:" + bridge.name,
+             "the bridge has messages that are refused, too large, or not in its `topics`", count);
     }
   }
 }

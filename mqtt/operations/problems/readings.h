@@ -39,7 +39,7 @@ struct Readings {
     std::string trouble{};        ///< empty: it works
     std::uint64_t dropped = 0;    ///< a bridge's of QoS 0; a sink's messages without a birth
     std::string dropped_topic{};  ///< of a sink's last one
-    std::uint64_t lost = 0;       ///< a bridge's drops of QoS 1 or 2
+    std::uint64_t dead = 0;       ///< a bridge's dead letters
   };
   /// An API token that expires. Its times are in seconds since 1970.
   struct Token {

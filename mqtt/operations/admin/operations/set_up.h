@@ -163,7 +163,7 @@ inline constexpr const char* kBridgeEdits[][2] = {
     {"bridge-set", "change some keys of a bridge"},
     {"bridge-pause", "disconnect a bridge; both brokers keep its messages"},
     {"bridge-resume", "connect a paused bridge again"},
-    {"bridge-remove", "delete a bridge; messages that it has not sent stay in its session"}};
+    {"bridge-remove", "delete a bridge, and the messages that it has not sent"}};
 
 template <EditDefinition::Action kAction>
 struct EditSink : EditDefinition {
