@@ -224,7 +224,7 @@ void Connection::set_aside(std::string_view rest) {
   scan_ = 0;
   if (input_.empty() && input_.capacity() > 256) input_ = {};
   if (!session_.publish_blocked()) return;
-  if (session_.is_too_fast()) rest();
+  if (session_.is_too_fast()) this->rest();
   session_.receive_past_block(input_, scan_, loop().now_ms);
   read_on();
 }
