@@ -31,7 +31,7 @@ wire_tests = {
               'capacity_test', 'removals_test', 'snapshots_test', 'clones_test'],
   'process': ['node_test', 'process_environment_test', 'options_test', 'created_files_test',
               'printed_text_test', 'cert_test', 'container_test', 'set_clock_test',
-              'start_clock_test', 'twelve_years_test',
+              'start_clock_test', 'twelve_years_test', 'data_directory_test',
               'units_test', 'late_network_test', 'init_test', 'init_nodes_test'],
   'admin': ['ctl_test', 'ctl_commands_test', 'console_test', 'trace_test', 'monitor_test',
             'topics_page_test', 'flows_page_test', 'fleet_page_test',

@@ -10,7 +10,7 @@ import time
 from tests.wire import bounds
 from tests.wire.clients.stock import Paho, Subscriber, built_client, paho, stream_is_whole, versions
 from tests.wire.harness import Skip, brokers, from_registries, have, main, measured, slow
-from tools.testbed import PATIENCE, Node, check, equal, until
+from tools.testbed import PATIENCE, Configured, Node, check, equal, until
 from tools.testbed.packets import PINGREQ, PINGRESP, prop, publish
 
 if paho:
@@ -151,6 +151,24 @@ def test_paho_thousand_qos_2(broker):
             writer.client.publish("paho/two", str(i), 2)
         until(lambda: len(reader.messages) >= 1000 and len(writer.acked) >= 1000, "all of them")
         equal([int(m.payload) for m in reader.messages], list(range(1000)), "once, in order")
+
+
+@slow
+@brokers(None)
+def test_paho_with_300_queued_readings_under_the_profile_iot():
+    def queue_readings(client):
+        for i in range(300):
+            client.publish("readings", str(i), 1)
+
+    config = '[[listener]]\nport = 0\n[tenant.default]\nprofile = "iot"\n'
+    with Configured(config, data=True) as broker, Paho(broker, "collector", clean=False) as reader:
+        reader.subscribe("readings", 1)
+        with Paho(broker, "device", clean=False, setup=queue_readings) as device:
+            until(lambda: len(device.acked) >= 300 or device.ends, "all acks, or a disconnect")
+            equal(device.ends, [], "disconnects")
+            device.client.publish("readings", "300", 1)
+            until(lambda: len(reader.messages) > 300, "all readings")
+        equal([int(m.payload) for m in reader.messages], list(range(301)), "once, in order")
 
 
 def test_paho_v5(broker):

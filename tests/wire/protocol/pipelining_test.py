@@ -43,5 +43,18 @@ def test_qos_0_stays_behind_qos_1_on_disk(rounds=50):
         in_order(broker, rounds)
 
 
+@OWN
+def test_a_close_for_a_refusal_resets_nothing_before_the_earlier_acks():
+    with Node() as broker:
+        away = broker.subscriber(("a", 1), version=4, name="away", clean=False)
+        away.close()
+        device = broker.client("device", 4)
+        device.send(*(publish("a", "early", 1, number, version=4) for number in range(1, 21)),
+                    publish("$SYS/x", "denied", 1, 21, version=4),
+                    *(publish("a", "." * 50_000, 1, number, version=4) for number in range(22, 42)))
+        equal([device.receive() for _ in range(20)], [puback(number) for number in range(1, 21)])
+        equal(device.socket.recv(1), b"", "an orderly end")
+
+
 if __name__ == "__main__":
     sys.exit(main(globals()))
