@@ -158,6 +158,30 @@ SKALD_MQTT_CASE(an_abandoned_group_leaves_room_for_another, 645) {
   return leaves_room_for_another("$share/g/");
 }
 
+/// Guard 668: the loops learn of a full backlog late, so they admit some messages beyond its share.
+SKALD_MQTT_CASE(an_absent_receiver_refuses_at_its_share_and_keeps_what_was_admitted, 668) {
+  for (const std::string prefix : {"", "$share/g/"}) {
+    Cellar world(broker::kThree);
+    world.resize(&tenant::Amount::disk, 8 * kMebibyte, 2);
+    MqttSession& away = world.new_session(broker::kHour);
+    MqttConnection& first = world.connect_to(1, away);
+    world.subscribe(first, prefix + "a", codec::QoS::at_least_once);
+    first.disconnect();
+    const MqttConnection& bystander = world.reader("a", 0);
+    std::size_t taken = world.put("a", 300);
+    taken += world.burst("a", 15);
+    taken += world.put("a", 300);
+    world.expect("P9", "taken", taken, 300, 400);  // 64 % of the disk are 335 messages
+    world.expect("I16", "delivered to others", world.delivered(bystander), taken);
+    const MqttConnection& returned = world.connect_to(3, away);
+    world.pass(10 * kSecond);
+    world.expect("I1", "delivered after the return", world.delivered(returned), taken);
+    world.expect("P9", "taken afterwards", world.put("a", 10), 10);
+    if (!world.first.none()) return world.first;
+  }
+  return {};
+}
+
 /// Guard 646: more than the allowance passes through.
 SKALD_MQTT_CASE(a_full_tenant_reaches_consumers_that_keep_up, 646) {
   Cellar world(broker::kThree);
