@@ -34,9 +34,11 @@ session::Limits for_own_client(auth::ClientKind kind, session::Limits limits) {
     limits.publishes_per_second = 0;
     limits.bytes_in_per_second = 0;
   }
-  if (kind == auth::ClientKind::bridge) {
-    // The configuration limits a bridge's filters, and its notes must not displace any of them.
+  // The configuration limits a bridge's filters, and its notes must not displace any of them. An
+  // operator's client empties that session.
+  if (kind == auth::ClientKind::bridge || kind == auth::ClientKind::operator_)
     limits.max_subscriptions = UINT32_MAX;
+  if (kind == auth::ClientKind::bridge) {
     limits.wildcard_available = true;          // the node has set their routes already
     limits.refuses_by_ack = true;              // so that it knows which message can never pass
     limits.subscription_ids_available = true;  // see mqtt/connectors/bridge/topic_map.h

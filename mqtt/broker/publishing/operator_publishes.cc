@@ -84,11 +84,13 @@ bool OperatorPublishes::step(std::uint64_t id, session::Session* stand_in) {
     if (traffic_.published(publication.tenant, client_id_, publication))
       traffic_.keep_value(identity, client_id_, publication);
     std::string properties;
-    if (stand_in->limits().publisher_properties) {
-      add_publisher_properties(publication, {client_id_, identity->user, request.token_name},
-                               loop_.node.shared.wall_time(), properties);
+    if (stand_in->limits().publisher_properties &&
+        !add_publisher_properties(publication, {client_id_, identity->user, request.token_name},
+                                  loop_.node.shared.wall_time(), properties)) {
+      settled(PublishOutcome::refused(refusal(kTooManyProperties, Refusal::Kind::final)));
+    } else {
+      stand_ins_.submit({publication, Origin::client, {client_id_, identity->user}}, settled);
     }
-    stand_ins_.submit({publication, Origin::client, {client_id_, identity->user}}, settled);
   }
   if (!is_awaited) settle(id, index, {});
   return has_more;

@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_join.h>
 
+#include "mqtt/connectors/bridge/bridge_list.h"
 #include "mqtt/connectors/bridge/routes.h"
 #include "mqtt/operations/admin/operations/plan.h"
 
@@ -22,6 +23,11 @@ bool may_wait_at_other_broker(const config::BridgeOptions& options) {
 }
 
 }  // namespace
+
+bool is_only_emptied(const ClientName& name, const Node& node) {
+  return allows(node.level(), Feature::bridge_emptied) &&
+         sink::lists(bridge::list_of(*node.rules()->options), name.tenant, name.id);
+}
 
 std::optional<ClientName> session_ended_by(const setup::Step& step) {
   if (!step.before) return std::nullopt;

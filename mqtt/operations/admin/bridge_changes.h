@@ -1,4 +1,4 @@
-// The effects of a step on the two sessions of a bridge, for run_set_up().
+// The effects of a step or command on the two sessions of a bridge.
 #pragma once
 
 #include "mqtt/operations/admin/blocking_calls.h"
@@ -8,6 +8,8 @@
 
 namespace skald::admin {
 
+/// True if `end` only empties this session, because the definition of a bridge owns it.
+bool is_only_emptied(const ClientName& name, const Node& node);
 /// The session that ends because its bridge is removed, or moves to another tenant.
 std::optional<ClientName> session_ended_by(const setup::Step& step);
 

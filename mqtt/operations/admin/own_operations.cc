@@ -7,6 +7,8 @@
 #include "mqtt/access/records/cost.h"
 #include "mqtt/access/records/notes.h"
 #include "mqtt/access/records/state.h"
+#include "mqtt/connectors/bridge/local_session.h"
+#include "mqtt/operations/admin/bridge_changes.h"
 #include "mqtt/operations/admin/cluster_commands.h"
 #include "mqtt/operations/admin/health.h"
 #include "mqtt/operations/admin/known_tenants.h"
@@ -182,8 +184,9 @@ void OwnOperations::end_session(const ClientName& name, bool is_known, const Rep
     reply(Refused{"there is no session " + config::quoted(name.id) + " in the tenant " +
                   name.tenant});
   };
+  const std::string note(is_only_emptied(name, node_) ? bridge::kReleaseNote : "");
   clients_.push_back(std::make_unique<client::OperatorClient>(
-      host_.streams(), name.tenant, client::OperatorTask::EndSession{name.id}, done));
+      host_.streams(), name.tenant, client::OperatorTask::EndSession{name.id, note}, done));
 }
 
 template <>

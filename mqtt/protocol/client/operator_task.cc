@@ -10,8 +10,12 @@ OperatorTask::OperatorTask(Request request, std::uint64_t now_ms)
     : request_(std::move(request)), deadline_ms_(now_ms + kTimeoutMs) {
   codec::Connect packet;  // without a client id, the node assigns one
   packet.version = codec::Version::v5;
-  packet.maximum_packet_size = kPacketMax;
-  if (const auto* end = std::get_if<EndSession>(&request_)) packet.client_id = end->client_id;
+  if (const auto* end = std::get_if<EndSession>(&request_)) {
+    packet.client_id = end->client_id;
+    if (!end->note.empty()) packet.session_expiry_s = UINT32_MAX;
+  } else {
+    packet.maximum_packet_size = kPacketMax;
+  }
   client_.connect(packet);
 }
 
@@ -38,19 +42,21 @@ bool OperatorTask::tick(std::uint64_t now_ms) {
 }
 
 void OperatorTask::begin() {
-  if (const auto* follow = std::get_if<Follow>(&request_)) {
-    codec::Subscribe packet;
-    packet.entries = {{follow->filter, {.retain_handling = codec::RetainHandling::do_not_send}}};
-    client_.request(std::move(packet));
-  } else {
-    finish("client " + std::get<EndSession>(request_).client_id + " has no session any more");
-  }
+  const auto* end = std::get_if<EndSession>(&request_);
+  if (end != nullptr && end->note.empty())
+    return finish("client " + end->client_id + " has no session any more");
+  codec::Subscribe packet;
+  packet.entries = {{end != nullptr ? end->note : std::get<Follow>(request_).filter,
+                     {.retain_handling = codec::RetainHandling::do_not_send}}};
+  client_.request(std::move(packet));
 }
 
 void OperatorTask::on_done(codec::ReasonCode reason) {
   if (codec::is_error(reason)) {
     return finish(Error{std::string("the node refuses it: ") + codec::name(reason)});
   }
+  if (const auto* end = std::get_if<EndSession>(&request_))
+    return finish("the session " + end->client_id + " is emptied, and goes on collecting");
   deadline_ms_.reset();
 }
 

@@ -26,9 +26,10 @@ class OperatorTask {
   static constexpr std::uint32_t kPacketMax = 1 << 20;
 
   /// Ends a session by connecting under its client id with a clean start, and leaves no session
-  /// behind.
+  /// behind. With a `note`, it leaves an empty one, and adds that subscription to it.
   struct EndSession {
     std::string client_id;
+    std::string note{};
   };
   /// Subscribes with QoS 0. Reads all messages immediately, so that publishers need not wait, but
   /// shows at most kShownPerSecond per second. Runs until an error occurs.

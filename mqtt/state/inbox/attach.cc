@@ -32,6 +32,7 @@ void StateMachine::run(Work& work, const Attach& attach) {
   bool replaces = false;
   std::optional<Owner> previous;
   Incarnation floor = 0;
+  SubscriptionSet kept;
   if (const Session* session = found.session; session != nullptr) {
     if (attach.not_after != 0 && session->incarnation > attach.not_after) {
       work.list(Result::late).incarnation = session->incarnation;
@@ -68,6 +69,11 @@ void StateMachine::run(Work& work, const Attach& attach) {
       return;
     }
     floor = session->incarnation;
+    // `end` only empties the session of a bridge. The subscriptions keep their records and routes.
+    if (replaces && !resumes && attach.expiry_s > 0 &&
+        attach.name.client_id.starts_with(kOwnClientIds) &&
+        allows(work.context.level, Feature::bridge_emptied))
+      std::swap(kept, session->inbox->subscriptions);
     leave_behind(work, *session, attach, resumes);
   }
   if (!resumes) {
@@ -77,6 +83,7 @@ void StateMachine::run(Work& work, const Attach& attach) {
     if (attach.expiry_s > 0) {
       found.session->inbox = std::make_unique<Inbox>(usage);
       found.session->inbox->mount = attach.mount;
+      found.session->inbox->subscriptions = std::move(kept);
       found.session->inbox->last = found.session->inbox->floor =
           last_of_remains(found.hash, found.key);
       ++usage->persistent;

@@ -80,7 +80,11 @@ Result StateMachine::insert_one(Work& work, const Insert& insert, const Insert::
   if (std::max(work.numbers, work.events) < kNumbersOfInserts) catch_up(work, found);
   if (found.session == nullptr || found.session->inbox == nullptr) return Result::no_inbox;
   Session& session = *found.session;
-  if (target.route != 0 && target.route < session.birth) return Result::no_inbox;
+  // The routes of a bridge outlast its session when that is emptied.
+  if (target.route != 0 && target.route < session.birth &&
+      !(target.name.client_id.starts_with(kOwnClientIds) &&
+        allows(work.context.level, Feature::bridge_emptied)))
+    return Result::no_inbox;
   Inbox& inbox = *session.inbox;
   const mqtt::PublicationInfo& info = publication.info();
   const mqtt::Publisher publisher = info.publisher;

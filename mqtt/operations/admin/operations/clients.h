@@ -332,7 +332,7 @@ struct EndSession {
   static constexpr OperationInfo kInfo{
       .name = "end",
       .help = "end a session, and close its connection",
-      .details = "Its subscriptions and queued messages are deleted.",
+      .details = "Its subscriptions and queued messages are deleted. A bridge keeps the former.",
       .role = config::Role::operate,
       .confinement = Confinement::by_tenant};
 

@@ -1,5 +1,6 @@
 // The plans of commands about clients, and about the users and tenants that they belong to.
 #include "mqtt/access/auth/explain.h"
+#include "mqtt/operations/admin/bridge_changes.h"
 #include "mqtt/operations/admin/plans/plans.h"
 #include "mqtt/operations/admin/tenant_limits.h"
 
@@ -79,13 +80,15 @@ void plan(const Disconnect& command, const Planning& planning) {
 }
 
 void plan(const EndSession& command, const Planning& planning) {
+  const bool empties = is_only_emptied(command.name, planning.node);
+  const auto describe = [empties](const ClientDetail& found, Difference& effect) {
+    const ClientInfo& client = found.client.front();
+    effect.loss = std::string(client.connected ? "closes its connection, and " : "") + "erases " +
+                  (empties ? "" : count_text(client.subscriptions, "subscription") + " and ") +
+                  count_text(client.queued, "message");
+  };
   plan_for_session(command.name, {"session", command.name.tenant, command.name.id, "end"}, planning,
-                   [](const ClientDetail& found, Difference& effect) {
-                     const ClientInfo& client = found.client.front();
-                     effect.loss = (client.connected ? "closes its connection, and " : "") +
-                                   ("erases " + count_text(client.subscriptions, "subscription")) +
-                                   " and " + count_text(client.queued, "message");
-                   });
+                   describe);
 }
 
 void plan(const Kick& command, const Planning& planning) {
