@@ -53,14 +53,13 @@ struct FullFollower {
     return is_behind() ? Violation{"P9", "a full replica misses the deletion"} : Violation{};
   }
 
-  static MqttNodeOptions with_long_queues() {
+  static MqttNodeOptions with_quick_clients() {
     MqttNodeOptions options = broker::kThree;
-    options.config.mqtt.max_queued_bytes = 100 << 20;
     options.network_delay = 100;
     return options;
   }
 
-  broker::World world{with_long_queues()};
+  broker::World world{with_quick_clients()};
   std::size_t writers = 0;
   MqttSession& session = world.stage.session("r", broker::kHour);
   MqttNode& leader = world.cluster.node(world.node.leader_of("r"));

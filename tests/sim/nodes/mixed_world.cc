@@ -347,12 +347,16 @@ class MixedWorld {
   }
 
   void check_stream() {
+    constexpr std::uint64_t kBlockBytes = 64 << 10;
     std::uint64_t kept = 0;
+    std::uint64_t bytes = 0;
     for (range::Range* range : shop_.node.ranges(StoreKind::inbox)) {
       stores::inbox_of(*range).streams().visit({}, [&](const auto&, const stream::Partition& one) {
-        constexpr std::uint64_t kBlockBytes = 64 << 10;
         const std::string has = "a partition has " + std::to_string(one.bytes()) + " bytes";
         kept += one.messages();
+        bytes += one.bytes();
+        shop_.expect(bytes <= one.declaration().settings.limits.max_bytes + 2 * kBlockBytes,
+                     "retention", "the partitions have " + std::to_string(bytes) + " bytes");
         shop_.expect(one.bytes() <= std::max(one.max_bytes(), kBlockBytes), "retention", has);
         shop_.expect(one.first() == 0 || one.messages() > 0, "retention", has);
         return true;
