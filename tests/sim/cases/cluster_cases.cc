@@ -361,22 +361,24 @@ SKALD_MQTT_CASE(a_dropped_message_does_not_follow_a_later_one, 227) {
     for (const std::size_t dead : {1U, 2U, 3U}) {
       Cluster world(kThree);
       const std::size_t other = dead % 3 + 1;
-      // The message expires behind a full window. If it expired while the client is away, a sweep
-      // would drop it before the connection sees it.
+      // The message expires behind a full window. If it expired beyond the mark, which a first ack
+      // raises, a sweep would drop it before the connection sees it.
       MqttSession& session = world.stage.session("r", kHour);
       session.receive_maximum = 1;
       MqttConnection& before = world.connect_to(dead, session);
       world.subscribe(before, "a", qos);
-      before.set_hanging(true);
       MqttConnection& writer = world.connect_to(other, world.stage.session("w", 0));
+      writer.publish("a", qos);
+      world.pass(kSecond);
+      before.set_hanging(true);
       writer.publish("a", qos);
       writer.publish("a", qos, false, false, 1);
       const std::uint64_t expired = world.stage.history.last_message();
       writer.publish("a", qos);
       world.pass(2 * kSecond);
       before.set_hanging(false);
-      for (int i = 0; i < 10'000 && world.delivered(before) < 2; ++i) world.pass(100);
-      if (world.messages(before) != std::vector{expired - 1, expired + 1})
+      for (int i = 0; i < 10'000 && world.delivered(before) < 3; ++i) world.pass(100);
+      if (world.messages(before) != std::vector{expired - 2, expired - 1, expired + 1})
         return {"I1", "nothing came"};
       world.pass(20 * kMillisecond);
       world.cluster.nodes[dead - 1]->crash();

@@ -101,6 +101,13 @@ Violation restart_with_set_clocks(std::int64_t running_ms, std::int64_t down_ms)
   return {};
 }
 
+/// At level 4, a connection has no mark, so only hidden messages expire while it lasts.
+MqttNodeOptions without_marks() {
+  MqttNodeOptions options = broker::kThree;
+  options.config.node.founding_level = 4;
+  return options;
+}
+
 constexpr std::int64_t kTwoDaysMs = 2 * 86'400'000;
 
 }  // namespace
@@ -136,7 +143,7 @@ SKALD_MQTT_CASE(an_expired_message_makes_room_behind_a_live_one, 357) {
 /// Guard 358: the client returns before the sweep. The range drops the expired message, although
 /// the client's window never reaches it.
 SKALD_MQTT_CASE(a_returning_client_does_not_wait_for_its_expired_messages, 358) {
-  Pantry world(broker::kThree);
+  Pantry world(without_marks());
   world.leave();
   world.put();
   world.put_and_let_expire();
@@ -148,7 +155,7 @@ SKALD_MQTT_CASE(a_returning_client_does_not_wait_for_its_expired_messages, 358) 
 
 /// Guard 359: the client returns, gets a later message, and leaves again before the sweep.
 SKALD_MQTT_CASE(a_hidden_message_does_not_follow_a_later_one, 359) {
-  Pantry world(broker::kThree);
+  Pantry world(without_marks());
   world.leave();
   world.put_and_let_expire();
   world.put();

@@ -2,6 +2,7 @@
 // queue, and resending after a reconnect.
 #include <boost/test/unit_test.hpp>
 
+#include "mqtt/broker/session/sent_mark.h"
 #include "mqtt/broker/session/session.h"
 #include "mqtt/broker/session/stored_flow.h"
 #include "mqtt/protocol/codec/encoder.h"
@@ -272,6 +273,52 @@ BOOST_AUTO_TEST_CASE(finished_unsent) {
   BOOST_TEST((client.give(3, {kQoS2, 1}, true) == Stored::sent));
   BOOST_TEST((client.give(4, {kQoS2, 1}, true) == Stored::finished));
   BOOST_TEST(client.peer.received() == Lines{"PUBLISH q2 #4 t=x dup expiry=0"});
+}
+
+BOOST_AUTO_TEST_CASE(only_a_message_with_an_expiry_waits_for_the_mark) {
+  constexpr mqtt::TimeMs kLater = 1'005'000;
+  Workspace workspace;
+  Lasting client(workspace);
+  // After a crash, all count as sent, except those with an expiry above 1.
+  client.resumes({.session_present = true, .last = 6, .sent_up_to = 6, .mark = inbox::Mark{1, 2}});
+  Session& session = client.peer.session;
+  BOOST_TEST((client.give(1, {kQoS2, 1}, true) == Stored::sent));
+  BOOST_TEST((client.give(2, {kQoS2, 1}, true) == Stored::finished));
+  BOOST_TEST((client.fetched(3) == Stored::sent));
+  BOOST_TEST((client.give(4, {kQoS2, kLater}, true) == Stored::no_room));
+  BOOST_TEST(!session.take_fetch(client.peer.now_ms).has_value());
+  BOOST_TEST(session.mark()->ask(0) > 256U);
+  BOOST_TEST(session.mark()->ask(0) == 0U);
+  // By the leader's clock, message 4 has expired, so the inbox no longer has it.
+  session.mark()->raised({2, 9, kLater});
+  BOOST_TEST((client.give(4, {kQoS2, kLater}, true) == Stored::finished));
+  BOOST_TEST((client.give(5, {kQoS2, kLater + 1000}, true) == Stored::sent));
+  BOOST_TEST(client.peer.received() ==
+             (Lines{"PUBLISH q2 #2 t=x dup expiry=0", "PUBLISH q1 #4 t=x dup",
+                    "PUBLISH q2 #6 t=x expiry=6"}));
+}
+
+/// The client takes one message in each step, and a commit takes `commit` steps.
+BOOST_AUTO_TEST_CASE(the_mark_soon_stays_ahead_of_any_pace) {
+  for (const Seq window : {1U, 20U, 256U}) {
+    for (const Seq commit : {0U, 30U, 3000U}) {
+      SentMark mark({.up_to = window}, window);
+      std::optional<std::pair<Seq, inbox::Mark>> answer;  // with the step at which it comes
+      Seq next = 1, waits = 0, furthest = 0;
+      for (Seq step = 0; next <= 100'000; ++step) {
+        if (answer && answer->first <= step) mark.raised(std::exchange(answer, {})->second);
+        const bool goes = mark.admits(next, true);
+        goes ? ++next : ++waits;
+        mark.finished(goes ? 1 : 0);
+        if (const Seq reach = mark.is_urgent() ? mark.ask(1) : 0) {
+          answer = {step + commit, {.up_to = next - 1 + reach}};
+          furthest = std::max(furthest, reach);
+        }
+      }
+      BOOST_TEST(waits <= 10 * commit);
+      BOOST_TEST(furthest <= 2 * window + 16 * commit + 4);
+    }
+  }
 }
 
 BOOST_AUTO_TEST_CASE(a_read_exceeds_the_window_only_while_a_dropped_backlog_grows) {

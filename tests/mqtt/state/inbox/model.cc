@@ -219,6 +219,25 @@ void Model::run(const Attach& attach) {
                            .birth = one.birth,
                            .previous = previous,
                            .unsettled = open_.contains(name)});
+  if (!one.persistent) return;
+  if (attach.reach == 0) return one.mark.reset();
+  told_.results.back().answer = raise_mark(one, attach.reach);
+}
+
+std::string Model::raise_mark(One& one, std::uint32_t reach) {
+  const Seq before = one.mark.value_or(one.sent_up_to);
+  const auto is_gone = [&](const Entry& entry) {
+    return entry.seq > before && entry.expiry_ms != 0 && entry.expiry_ms <= now_us_ / 1000;
+  };
+  std::vector<Seq> coming;
+  for (const Entry& entry : one.queue) {
+    if (!is_gone(entry)) coming.push_back(entry.seq);
+  }
+  for (Seq seq = one.last + 1; coming.size() < reach; ++seq) coming.push_back(seq);
+  one.mark = std::max(before, coming[reach - 1]);
+  std::erase_if(one.queue,
+                [&](const Entry& entry) { return entry.seq <= one.mark && is_gone(entry); });
+  return kMarkFormat.encode(kLevelNow, Mark{before, *one.mark, now_us_ / 1000});
 }
 
 void Model::run(const Detach& detach) {
@@ -277,8 +296,9 @@ void Model::fall_due(const Name& name) {
 }
 
 void Model::count_as_sent(One& one, Seq up_to) {
+  if (one.mark) one.mark = std::min(*one.mark, up_to);
   std::erase_if(one.queue, [&](const Entry& entry) {
-    return entry.seq > one.sent_up_to && entry.seq <= up_to && entry.expiry_ms != 0 &&
+    return !one.mark && entry.seq > one.sent_up_to && entry.seq <= up_to && entry.expiry_ms != 0 &&
            entry.expiry_ms <= one.hidden_ms;
   });
   one.sent_up_to = up_to;
@@ -287,10 +307,12 @@ void Model::count_as_sent(One& one, Seq up_to) {
 /// The index of the message that a sweep would drop first.
 std::optional<std::size_t> Model::first_expired(const One& one) const {
   std::optional<std::size_t> first;
-  const mqtt::TimeMs until_ms = one.owner ? one.hidden_ms : now_us_ / 1000;
+  const mqtt::TimeMs until_ms = one.owner && !one.mark ? one.hidden_ms : now_us_ / 1000;
   for (std::size_t i = 0; i < one.queue.size(); ++i) {
     const Entry& entry = one.queue[i];
-    if (entry.seq <= one.sent_up_to || entry.expiry_ms == 0 || entry.expiry_ms > until_ms) continue;
+    if (entry.seq <= one.mark.value_or(one.sent_up_to) || entry.expiry_ms == 0 ||
+        entry.expiry_ms > until_ms)
+      continue;
     if (!first || entry.expiry_ms < one.queue[*first].expiry_ms) first = i;
   }
   return first;
@@ -402,6 +424,9 @@ void Model::run(const Finish& finish) {
     std::erase_if(one->queue, [seq](const Entry& entry) { return entry.seq == seq; });
     one->received.erase(seq);
   }
+  if (finish.reach == 0 || !one->owner || one->incarnation != finish.incarnation) return;
+  list(Result::done);
+  told_.results.back().answer = raise_mark(*one, finish.reach);
 }
 
 void Model::run(const Received& received) {

@@ -57,6 +57,7 @@ class Model {
         seen;
     Seq last = 0;
     Seq sent_up_to = 0;
+    std::optional<Seq> mark;
     mqtt::TimeMs hidden_ms = 0;  // the connection does not see messages that had expired by then
   };
 
@@ -107,6 +108,7 @@ class Model {
   Result insert_into(const Insert& insert, const Insert::Target& target);
   std::optional<std::size_t> first_expired(const One& one) const;
   static void count_as_sent(One& one, Seq up_to);
+  std::string raise_mark(One& one, std::uint32_t reach);
   bool make_room(One& one, std::uint64_t bytes);
   static bool is_half_full(const One& one);
   OperationResult said() const;

@@ -51,7 +51,7 @@ class Source {
     if (kind < 45) return Release{name_ = name(), incarnation(), packet_id()};
     if (kind < 47) return SetQuota{name_ = name(), incarnation(), {number(8), 400, number(4)}};
     if (kind < 74) return insert(command);
-    if (kind < 82) return Finish{name_ = name(), incarnation(), {seq(), seq(), seq()}};
+    if (kind < 82) return Finish{name_ = name(), incarnation(), {seq(), seq(), seq()}, {}, reach()};
     if (kind < 87) return Received{name_ = name(), incarnation(), seq()};
     if (kind < 96) return Tick{10'000};
     if (kind < 98) return end_epoch();
@@ -80,6 +80,7 @@ class Source {
     one.quota.max_messages = number(8);
     one.quota.max_bytes = random_.between(100, 600);
     one.quota.max_subscriptions = 3;
+    if (!random_.one_in(3)) one.reach = number(3);
     return one;
   }
 
@@ -155,6 +156,11 @@ class Source {
   }
   std::uint32_t number(std::uint64_t most) {
     return static_cast<std::uint32_t>(random_.between(1, most));
+  }
+  /// Only a connection that has a mark raises it.
+  std::uint32_t reach() {
+    const auto found = model_.sessions().find(name_);
+    return found != model_.sessions().end() && found->second.mark ? number(4) - 1 : 0;
   }
   std::uint16_t packet_id() { return static_cast<std::uint16_t>(random_.between(1, 5)); }
   std::string filter() { return "f" + std::to_string(random_.below(5)); }

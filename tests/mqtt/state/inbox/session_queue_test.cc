@@ -270,6 +270,28 @@ BOOST_AUTO_TEST_CASE(a_sweep_takes_bounded_steps_and_goes_on_after_an_attach) {
   BOOST_TEST(!range.machine.next_sweep_us().has_value());
 }
 
+BOOST_AUTO_TEST_CASE(the_mark_passes_many_expired_messages_in_steps) {
+  Range range;
+  Attach mine = attach(3600);
+  mine.quota.max_messages = 10'000;
+  range.apply(detach(range(mine).incarnation));
+  for (int i = 0; i < 1500; ++i)
+    range.insert(kName, publication("old", "t", expiring(kStart / 1000 + 1000)));
+  range.insert(kName, "live");
+  range.stamp_us += 2 * kSecond;
+  mine.reach = 3;
+  const OperationResult attached = range(mine);
+  Mark mark;
+  BOOST_REQUIRE(kMarkFormat.read(attached.answer, mark).ok());
+  BOOST_TEST(mark.up_to == kBulkWrites);
+  const Finish more{kName, attached.incarnation, {}, {}, 3};
+  BOOST_REQUIRE(kMarkFormat.read(range(more).answer, mark).ok());
+  BOOST_TEST(mark.up_to == 1503U);
+  BOOST_TEST(range.queue(kName) == "live");
+  range(attach(3600, 2));
+  BOOST_TEST(range(more).answer.empty());
+}
+
 BOOST_AUTO_TEST_CASE(what_is_expired_is_not_queued) {
   Range range;
   range(attach(60));
