@@ -51,7 +51,7 @@ std::optional<std::uint64_t> offline_s_ended_by(const Step& step);
 /// The content of a queue or stream.
 struct Held {
   std::uint64_t messages = 0;
-  std::uint64_t bytes = 0;  ///< of a stream: as if each partition were as full as the fullest
+  std::uint64_t bytes = 0;  ///< of a stream below level 5: as if all partitions were the fullest
   std::uint64_t oldest_age_s = 0;
 };
 /// Says how many messages the step would erase; empty if none.

@@ -1,5 +1,6 @@
 #include "mqtt/operations/admin/declared_lists.h"
 
+#include "config/base/release.h"
 #include "config/sinks.h"
 #include "mqtt/operations/admin/operations/queues.h"
 #include "mqtt/operations/admin/operations/streams.h"
@@ -28,7 +29,9 @@ void take_row(const StreamInfo& row, config::Options& tables, Declared& all) {
                                .options());
   const auto fullest = std::ranges::max(row.parts, {}, &PartitionInfo::bytes);
   all.held[{setup::Kind::stream, row.tenant, row.name}] = {
-      row.messages, fullest.bytes * row.partitions, row.oldest_age_s};
+      row.messages,
+      allows(all.level, Feature::stream_pool) ? row.bytes : fullest.bytes * row.partitions,
+      row.oldest_age_s};
 }
 
 template <class List>
@@ -64,9 +67,10 @@ Error silence_of(const setup::Id& id) {
   return {"the range of the " + id.title() + " does not answer; try again"};
 }
 
-Result<setup::Held> held_in(const setup::Id& id, const auto& rows) {
+Result<setup::Held> held_in(const setup::Id& id, const auto& rows, std::uint32_t level) {
   config::Options unused;
   Declared all;
+  all.level = level;
   for (const auto& row : rows) take_row(row, unused, all);
   if (!all.held.contains(id)) return silence_of(id);
   return all.held[id];
@@ -86,16 +90,17 @@ void for_each_declared(
   }
 }
 
-Result<setup::Held> held_by(const setup::Id& id, const Queues& list) {
-  return held_in(id, list.queues);
+Result<setup::Held> held_by(const setup::Id& id, const Queues& list, std::uint32_t level) {
+  return held_in(id, list.queues, level);
 }
-Result<setup::Held> held_by(const setup::Id& id, const Streams& list) {
-  return held_in(id, list.streams);
+Result<setup::Held> held_by(const setup::Id& id, const Streams& list, std::uint32_t level) {
+  return held_in(id, list.streams, level);
 }
 
 Result<Declared> list_declared(const Node& node, BlockingCalls& calls, bool only_of_sinks) {
   const std::vector<setup::Id> expected = routed(node);
   Declared all;
+  all.level = node.level();
   const auto queues = [&](std::string_view prefix) {
     return take_pages<ListQueues>(calls, prefix, &Queues::queues, all);
   };

@@ -13,6 +13,7 @@ struct Streams;
 struct Declared {
   setup::Definitions definitions;  ///< with the queues of sinks
   std::map<setup::Id, setup::Held> held;
+  std::uint32_t level = 0;  ///< of the cluster
 };
 
 /// Calls `visit` with the name and route of each of the tenant's declared queues and streams.
@@ -24,7 +25,7 @@ void for_each_declared(
 Result<Declared> list_declared(const Node& node, BlockingCalls& calls, bool only_of_sinks);
 /// Counts the messages of the queue or stream `id`, from a page that lists it. Fails if its ranges
 /// have not answered.
-Result<setup::Held> held_by(const setup::Id& id, const Queues& list);
-Result<setup::Held> held_by(const setup::Id& id, const Streams& list);
+Result<setup::Held> held_by(const setup::Id& id, const Queues& list, std::uint32_t level);
+Result<setup::Held> held_by(const setup::Id& id, const Streams& list, std::uint32_t level);
 
 }  // namespace skald::admin

@@ -41,7 +41,7 @@ void plan_step(const setup::Step& step, const Planning& planning) {
   // Tenants ask for this, so it must not wait for the thread of `apply`, nor make that wait.
   const auto judge = [step, planning](const auto& list) {
     Differences plan{{effect_of(step)}};
-    const Result<setup::Held> held = held_by(step.id, list);
+    const Result<setup::Held> held = held_by(step.id, list, planning.node.level());
     // A confirmed command does not depend on its trial.
     if (!held)
       return planning.command.consent.yes ? planning.done(plan) : planning.done(held.error());
