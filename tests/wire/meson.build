@@ -47,6 +47,7 @@ wire_tests = {
   'bridges': ['bridge_test', 'bridge_interop_test', 'psk_bridge_test'],
   'distance': ['network_test', 'thin_links_test', 'far_nodes_test', 'lost_site_test'],
   'sinks': ['sinks_test', 'quoted_payloads_test', 'rules_test', 'sparkplug_test', 'backfill_test',
+    'times_test',
             'kept_test'],
   'setup': ['files_test', 'apply_test', 'live_changes_test', 'bridge_changes_test'],
   'migration': ['import_test', 'import_database_test', 'dynamic_security_test', 'emqx_users_test'],

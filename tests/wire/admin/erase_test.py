@@ -237,7 +237,7 @@ def test_no_answer_of_any_operation_has_a_marker():
 
 
 @OWN
-def test_without_a_filter_it_says_what_it_could_not_search():
+def test_without_a_filter_it_finds_the_client_in_a_stream():
     with node() as (broker, data):
         ctl(data, "stream", "add", "all", "dev/#")
         put(device := broker.client("d"), "dev/d", "secret", retain=True)
@@ -245,8 +245,8 @@ def test_without_a_filter_it_says_what_it_could_not_search():
         ctl(data, "erase", "--client", "d", fails=True)  # nobody has confirmed it
         check(all(ask(data, one)["messages"] for one in ("retained", "latest")), "not erased yet")
         code, out, _ = run("ctl", "--data", data, "--json", "erase", "--client", "d", "--yes")
-        equal((code, json.loads(out)["retained"], json.loads(out)["unsearched"]),
-              (1, 1, ["the stream all"]))
+        equal((code, json.loads(out)["retained"], json.loads(out)["stream_messages"]),
+              (0, 1, 1))
         equal(ask(data, "latest")["messages"], [])
         check("127.0.0.1" not in run("ctl", "--data", data, "client", "d")[1], "its story")
 

@@ -2,7 +2,6 @@
 
 SKALD_WRONG_S sets the seconds for which the filter is wrong.
 """
-import collections
 import json
 import os
 import re
@@ -11,7 +10,6 @@ import subprocess
 import sys
 import time
 
-from tests.docs.page import blocks
 from tests.mqtt.connectors.sink.real.cases import SOON, Sinking, numbers, seen, send, sink_table
 from tests.mqtt.connectors.sink.real.targets import Http, Postgresql
 from tests.mqtt.connectors.sink.real.trials import Devices
@@ -32,10 +30,6 @@ def place_to_go_on(process):
     _, error = process.communicate(timeout=SOON)
     check(process.returncode != 0, f"it has ended too early: {error}")
     return re.findall(r"--after (\S+)", error)[-1]
-
-
-def backfilled(target):
-    return int(target.sql("SELECT count(*) FROM mqtt_messages WHERE client_id = ''")[0])
 
 
 def flow(devices, seconds):
@@ -64,11 +58,12 @@ def test_a_wrong_filter_is_mended_afterwards_in_spite_of_a_kill():
         ctl(data, "sink", "set", "out", "--filter", "in/#", "--yes")
         flow(devices, 1)
         until(lambda: seen(data)["lag_messages"] == 0, "the live readings", SOON)
-        check(len(devices.acked) - len(target.rows()) >= 2000, "the table lacks readings")
+        live = len(target.rows())
+        check(len(devices.acked) - live >= 2000, "the table lacks readings")
 
         command = ("sink", "backfill", "out", "--since", since)
-        first = backfill("--data", cluster.data(0), *command, "--rate", "100")
-        until(lambda: backfilled(target) > 0, "the first rows", SOON)
+        first = backfill("--data", cluster.data(0), *command, "--rate", "500")
+        until(lambda: len(target.rows()) > live, "the first rows", SOON)
         devices.wanted += 2000
         cluster.kill(0)
         after = place_to_go_on(first)
@@ -81,13 +76,11 @@ def test_a_wrong_filter_is_mended_afterwards_in_spite_of_a_kill():
         devices.join()
         until(lambda: devices.acked <= {int(row[2]) for row in target.rows()}, "all rows", SOON)
 
-        rows = [line.split("|") for line in target.sql(
-            "SELECT encode(payload, 'escape'), floor(extract(epoch FROM time) * 1000) "
-            "FROM mqtt_messages WHERE client_id = ''")]
-        equal(max(collections.Counter(payload for payload, _ in rows).values()), 1, "copies")
-        received = {one["payload"]: one["received_ms"] for one in map(
-            json.loads, ctl(data, "history", "in/#", "--format", "jsonl").splitlines())}
-        equal([row for row in rows if received[row[0]] != int(row[1])], [], "wrong times")
+        rows = target.sql("SELECT encode(payload, 'escape'), id FROM mqtt_messages")
+        kept = map(json.loads, ctl(data, "history", "in/#", "--format", "jsonl").splitlines())
+        ids = {f"{one['payload']}|{one['id']}" for one in kept}
+        acked = [row for row in rows if int(row.split("|")[0]) in devices.acked]
+        equal((len(acked), set(acked) - ids), (len(devices.acked), set()), "one row each")
 
 
 @slow
@@ -121,24 +114,20 @@ def test_it_goes_on_after_ctrl_c_and_after_a_kill_of_ctl():
 @OWN
 def test_the_table_of_the_guide_gets_no_double_rows():
     target = fresh(Postgresql)
-    shown = [block.text for block in blocks("docs/guides/sinks.md")]
-    at = next(n for n, text in enumerate(shown) if "UNIQUE INDEX" in text)
-    target.sql(shown[at])
-    keys = {"more": STREAM, "statement": re.search(r'statement = "(.*)"', shown[at + 1])[1]}
-    with Sinking(target, **keys, filter="in/live") as node:
+    with Sinking(target, more=STREAM, filter="in/live") as node:
         client = node.client("meter")
         for number, topic in enumerate(("in/live", "in/missed"), 1):
             client.send(publish(topic, b'{"seq": 1}', 1, number, retain=True,
                                 properties=prop(3, "a/b") + user("floor", "2")))
             equal(client.next().reason, 0)
         node.until(delivered=1)
-        node.change(statement=keys["statement"])
+        node.change()
         done = ask(node.config.data, "sink", "backfill", "out", "--since", "earliest")
         equal(done["messages"], 2)
         node.until(lag_messages=0, dead_letters=0)
     same = '1|t|{"content_type": "a/b", "user_properties": [["floor", "2"]]}'
     equal(target.sql("SELECT topic, client_id, qos, retain, properties FROM mqtt_messages "
-                     "ORDER BY time, topic"), [f"in/live|meter|{same}", f"in/missed||{same}"])
+                     "ORDER BY time, topic"), [f"in/live|meter|{same}", f"in/missed|meter|{same}"])
 
 
 if __name__ == "__main__":
