@@ -87,6 +87,7 @@ struct Range {
   Records records;
   std::uint64_t stamp_us = kStart;
   StateMachine::Applied last;
+  queue::Share cap;  // for insert(); as on a loop, it is what the last Attach has had in its quota
 
   const StateMachine::Applied& apply(const Command& command) {
     const auto decoded = decode_command(encode_command(command, kLevelNow));
@@ -96,6 +97,8 @@ struct Range {
     return last;
   }
   const StateMachine::Applied& apply(const Operation& operation) {
+    if (const auto* attach = std::get_if<Attach>(&operation))
+      cap = {attach->quota.max_bytes, attach->quota.max_messages};
     return apply(Command{.publications = {}, .operations = {operation}});
   }
   /// Applies one operation, and returns its result.
@@ -113,6 +116,7 @@ struct Range {
     insert.once = once;
     insert.done_below = done_below;
     insert.retained_feed = feed;
+    insert.cap = cap;
     insert.targets.push_back({.name = name,
                               .route = route,
                               .subscription_ids = {},

@@ -194,19 +194,19 @@ BOOST_AUTO_TEST_CASE(what_waits_is_bounded_by_bytes) {
   BOOST_TEST(throttle.enter(kInbox, {.messages = 1}, bytes));
   int kept = 0;
   while (!throttle.enter(kInbox, {.messages = 1}, bytes) &&
-         throttle.keep(kInbox, {message, {}, 9})) {
+         throttle.keep(kInbox, {publication(std::to_string(kept)), {}, 9})) {
     ++kept;
+    BOOST_TEST(throttle.waiting_bytes() <= 1000U);
+    BOOST_TEST(throttle.holds(9));
+    BOOST_TEST(memory.held() == throttle.waiting_bytes());
   }
   BOOST_TEST(kept > 1);
   BOOST_TEST(kept < 6);
-  BOOST_TEST(throttle.waiting_bytes() <= 1000U);
-  BOOST_TEST(throttle.holds(9));
-  BOOST_TEST(memory.held() == throttle.waiting_bytes());
-  throttle.answered(kInbox, InsertThrottle::Answer::room, bytes);
-  for (int i = 0; i < kept; ++i) {
-    BOOST_TEST(throttle.take_ready().size() == 1U);
-    throttle.answered(kInbox, InsertThrottle::Answer::room, bytes);
-  }
+  // The one without room is not dropped. It leaves at once, behind the others.
+  const auto ready = throttle.take_ready();
+  BOOST_REQUIRE_EQUAL(ready.size(), kept + 1U);
+  for (int i = 0; i <= kept; ++i)
+    BOOST_TEST(ready[i].second.publication->payload() == std::to_string(i));
   BOOST_TEST(!throttle.holds(9));
   BOOST_TEST(memory.held() == 0U);
   BOOST_TEST(throttle.waiting_bytes() == 0U);

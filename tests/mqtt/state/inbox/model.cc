@@ -473,7 +473,7 @@ Result Model::insert_into(const Insert& insert, const Insert::Target& target) {
     return is_half_full(one) ? Result::pressed : Result::done;
   }
   const std::uint64_t bytes = message_bytes(publication);
-  if (!insert.retained_feed && !make_room(one, bytes)) return Result::full;
+  if (!insert.retained_feed && !make_room(one, insert.cap, bytes)) return Result::full;
   one.queue.push_back({++one.last, std::string(publication.payload()), info.expiry_ms, bytes,
                        !insert.retained_feed});
   if (insert.once) {
@@ -499,7 +499,7 @@ bool Model::is_half_full(const One& one) {
   return messages > one.quota.max_messages / 2 || bytes > one.quota.max_bytes / 2;
 }
 
-bool Model::make_room(One& one, std::uint64_t bytes) {
+bool Model::make_room(One& one, queue::Share cap, std::uint64_t bytes) {
   for (;;) {
     std::uint64_t messages = 0;
     std::uint64_t used = 0;
@@ -511,13 +511,12 @@ bool Model::make_room(One& one, std::uint64_t bytes) {
       used += entry.bytes;
       if (!oldest && entry.seq > one.sent_up_to) oldest = i;
     }
-    if (messages < one.quota.max_messages && used + bytes <= one.quota.max_bytes) return true;
-    if (const auto first = first_expired(one);
-        first && bytes <= one.quota.max_bytes && one.quota.max_messages > 0) {
+    if (messages < cap.messages && used + bytes <= cap.bytes) return true;
+    if (const auto first = first_expired(one); first && bytes <= cap.bytes && cap.messages > 0) {
       one.queue.erase(one.queue.begin() + static_cast<std::ptrdiff_t>(*first));
       continue;
     }
-    if (one.owner || !oldest || bytes > one.quota.max_bytes) return false;
+    if (one.owner || !oldest || bytes > cap.bytes) return false;
     const mqtt::TimeMs expiry_ms = one.queue[*oldest].expiry_ms;
     const bool expired = expiry_ms != 0 && expiry_ms <= now_us_ / 1000;
     if (!expired) return false;

@@ -109,7 +109,7 @@ class Model {
   std::optional<std::size_t> first_expired(const One& one) const;
   static void count_as_sent(One& one, Seq up_to);
   std::string raise_mark(One& one, std::uint32_t reach);
-  bool make_room(One& one, std::uint64_t bytes);
+  bool make_room(One& one, queue::Share cap, std::uint64_t bytes);
   static bool is_half_full(const One& one);
   OperationResult said() const;
 

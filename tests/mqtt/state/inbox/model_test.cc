@@ -121,6 +121,7 @@ class Source {
   Insert insert(Command& command) {
     Insert one;
     one.shares = random_.one_in(2);
+    if (!random_.one_in(8)) one.cap = {random_.between(100, 600), number(8)};
     one.publication = static_cast<std::uint32_t>(command.publications.size());
     one.once = random_.one_in(2);
     one.retained_feed = random_.one_in(8);

@@ -23,7 +23,8 @@ inline std::vector<Operation> every_operation() {
           Describe{},
           PutState{"k", "v"},
           ReadState{"k"},
-          Wake{3}};
+          Wake{3},
+          CutOff{}};
 }
 
 }  // namespace skald::queue
