@@ -15,6 +15,8 @@ foreach folder : ['access', 'api', 'cluster', 'devices', 'kept', 'operators', 'p
 endforeach
 test('mistakes in scripts', python, env: python_env, suite: 'scripts',
   args: [files('runner/mistakes_test.py'), script_runner])
+test('a year at home', python, env: python_env, suite: 'scripts', timeout: 120,
+  args: [files('kept/year_test.py'), script_runner])
 edits = files('setup/edits_test.py')
 test('random edits', python, env: python_env, suite: 'scripts',
   args: [edits, script_runner, '1', '3'], timeout: 120)
