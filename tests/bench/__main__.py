@@ -41,6 +41,7 @@ BENCHMARKS = {
     "api": Benchmark("backends", run_parts),
     "cluster": Benchmark("across"),
     "delayed": Benchmark("delayed", run_parts),
+    "drain": Benchmark("drain", run_scenes),
     **{name: Benchmark(name, run_scenes) for name in ("large", "many", "queues", "streams")},
     **{name: Benchmark(name, program="--program") for name in ("ended", "expired", "scale")},
     **{name: Benchmark(name) for name in (

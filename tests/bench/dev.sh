@@ -13,13 +13,14 @@
 #:                     (--help)
 #: ./dev bench distance  thin links, far nodes and lost sites, under real TCP (--against OLD,
 #:                     --help)
+#: ./dev bench drain   a returning client's backlog, near and at 30 ms (--against OLD, --help)
 #: ./dev bench queues  workers that die, a long backlog, and the CPU of groups (--help)
 #: ./dev bench receipts  10,000 commands to devices that come and go, with kills: are the receipts
 #:                     true?
 #: ./dev bench streams storing, replaying and searching ten million messages (--help)
 #: ./dev bench many    thousands of tenants, queues, streams and readers (--against OLD, --help)
-#: ./dev bench large   gigabytes through streams, queues and retained messages (--against OLD,
-#:                     --help)
+#: ./dev bench large   gigabytes through streams, queues, a session and retained messages
+#:                     (--against OLD, --help)
 #: ./dev bench delayed delayed messages: their memory, their timeliness, and kills (--help)
 #: ./dev bench noisy   five noisy devices among 10,000: the time until `busiest` names them
 #: ./dev bench operations  all operations at their greatest sizes: the wait of a bystander (--help)
@@ -49,7 +50,7 @@ cmd_bench() {
     storm | tls) need haproxy openssl ;;
     instructions) need valgrind ;;
     logins) need @test ;;
-    distance) need iproute2 ;;
+    distance | drain) need iproute2 ;;
   esac
   exec python3 -m tests.bench "$@"
 }

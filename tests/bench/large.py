@@ -5,6 +5,7 @@
   queue     5 GB pass through a queue with a standing backlog of 1 GB
   cluster   3 GB pass through a stream of 500 MB on three nodes, while one is replaced
   retained  200,000 retained messages of 2,000 B, and of 100 B: memory, and reading all
+  session   one session with a backlog of 2 GB of 4,000 B, and one of 20 GB (--backlogs); it ends
 
 One connection publishes random bytes to 1,000 topics, as fast as it gets acks. A bystander with a
 persistent session sends itself a message every 10 ms. Each row has the worst values of its part.
@@ -17,12 +18,12 @@ import shutil
 import time
 
 from tests.bench.inboxes import used_mb
-from tests.bench.options import old_build
+from tests.bench.options import old_build, option
 from tests.bench.queues import bystand
 from tests.bench.streams import QUEUE, TOPIC, configured, row, stream
-from tools.testbed import Node, check, elapse, equal
+from tools.testbed import Node, ask, check, ctl, elapse, equal
 from tools.testbed.cluster import Cluster
-from tools.testbed.packets import puback, publish, subscribe
+from tools.testbed.packets import Packet, puback, publish, subscribe
 
 Part = collections.namedtuple("Part", "gb seconds written cpu disk memory wait refused")
 HEAD = "    GB      s  written  CPU s/GB  disk MB  memory MB  bystander s  refused"
@@ -211,6 +212,65 @@ def retained(options):
                 yield row("memory", max(new[0] / old[0], new[1] / old[1]), 0.25, 0.12, "the worse")
 
 
+def drain_sample(node, count):
+    """Microseconds of CPU for each of the collector's next messages."""
+    client, cpu, got = node.client("collector", version=4, clean=False), node.cpu_seconds(), 0
+    while got < count:
+        more = client.receive_all(120)
+        client.send(*(puback(Packet(one, 4).packet_id) for one in more))
+        got += len(more)
+    client.close()
+    return (node.cpu_seconds() - cpu) * 1e6 / got
+
+
+def end_collector(node, data):
+    """Seconds until its messages are erased. The time after that covers the first compactions."""
+    began = time.monotonic()
+    ctl(data, "end", "collector", "--yes")
+    node.client("collector", version=4, clean=False).close()
+    while ask(data, "stats")["nodes"][0]["queued"] > 100:  # the bystander has a few
+        check(time.monotonic() - began < 3600, "the messages are erased")
+        elapse(0.5)
+    seconds = time.monotonic() - began
+    elapse(20)
+    return seconds
+
+
+Backlog = collections.namedtuple("Backlog", "memory fill drain")
+
+
+def one_backlog(gigabytes):
+    """Yields the rows of one size, and returns its costs for a message."""
+    print(HEAD)
+    with configured("") as config, start(config) as node:
+        node.subscriber(("sensors/#", 1), version=4, name="collector", clean=False).close()
+        publisher, empty = Publisher(node, 4000), node.memory()
+        parts = [measure({node: config.data}, publisher, gigabytes / 4) for _ in range(4)]
+        count = publisher.sent // 4000
+        elapse(10)
+        costs = Backlog((node.memory() - empty) / count, parts[-1].cpu * 4,
+                        drain_sample(node, min(count // 4, 100_000)))
+        yield row(f"{gigabytes:g} GB: refusals", sum(part.refused for part in parts), 0, 0,
+                  "for a message: %.0f B of memory, %.0f us to fill, %.0f us to drain" % costs)
+        bystander = node.subscriber(("bystander", 1), version=4, name="bystander", clean=False)
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            work = pool.submit(end_collector, node, config.data)
+            waits = bystand(bystander, work)
+        yield row(f"{gigabytes:g} GB: the bystander's longest wait while it ends, ms", waits[-1], 250,
+                  50, f"erased in {work.result():.0f} s; {used_mb(config.data)[0]:.0f} MB are left")
+    return costs
+
+
+def session(options):
+    costs = []
+    for gigabytes in options.backlogs:
+        costs.append((yield from one_backlog(gigabytes * options.scale)))
+    for what, first, last in zip(Backlog._fields, costs[0], costs[-1]) if costs[1:] else ():
+        yield row(f"{what} for a message, beside the first backlog", last / first, 1.5, 1,
+                  f"{first:.0f} and {last:.0f}")
+
+
 SCENES = {"stream": large_stream, "small": small, "queue": queue, "cluster": cluster,
-          "retained": retained}
-OPTIONS = [old_build("for the ratios")]
+          "retained": retained, "session": session}
+OPTIONS = [old_build("for the ratios"),
+           option("--backlogs", [2, 20], "of `session`, in GB", type=float, nargs="+", metavar="GB")]
