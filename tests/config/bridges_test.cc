@@ -16,8 +16,8 @@ BOOST_AUTO_TEST_CASE(topics_are_those_of_mosquitto) {
     std::string line;
     BridgeTopic topic;
   } kCases[] = {
-      {"#", {"#", true, false, 0, "", ""}},
-      {"a/+ out", {"a/+", true, false, 0, "", ""}},
+      {"#", {"#", true, false, {}, "", ""}},
+      {"a/+ out", {"a/+", true, false, {}, "", ""}},
       {"topic a/+  in\t2", {"a/+", false, true, 2, "", ""}},
       {"a both 1 here/", {"a", true, true, 1, "here/", ""}},
       {"# in 1 \"\" there/", {"#", false, true, 1, "", "there/"}},

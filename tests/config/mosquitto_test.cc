@@ -365,8 +365,7 @@ BOOST_AUTO_TEST_CASE(a_limit_that_still_holds_is_named) {
       {"message_size_limit 0", "`[mqtt] max_packet_size` still limits a packet to 16 MiB"},
       {"memory_limit 0", "queue_memory_bytes"},
       {"max_inflight_bytes 0", "write_buffer_high"},
-      {"retain_available true", "max_retained_messages"},
-      {kBridge, "after an outage of 24 days"}};
+      {"retain_available true", "max_retained_messages"}};
   for (const auto& [line, words] : kCases) {
     BOOST_TEST(holds(report_of(line), words), line << ": " << report_of(line));
   }
@@ -507,7 +506,8 @@ BOOST_AUTO_TEST_CASE(a_changed_client_id_of_a_bridge_is_reported) {
 BOOST_AUTO_TEST_CASE(bridges_keep_their_protection_and_their_meaning) {
   const std::string head = "[[listener]] | bind = \"localhost\" | port = 1883";
   const std::string name = head + " | [[bridge]] | name = \"b\" | ";
-  const std::string rest = "addresses = [\"far:1883\"] | topics = [\"a\"] | tell_remote = true";
+  const std::string rest =
+      "addresses = [\"far:1883\"] | topics = [\"a out 0\"] | tell_remote = true";
   const struct {
     std::string lines;
     std::string keys;

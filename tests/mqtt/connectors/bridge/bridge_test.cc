@@ -17,7 +17,7 @@ using codec::Version;
 BOOST_AUTO_TEST_SUITE(bridge)
 
 BOOST_AUTO_TEST_CASE(both_sessions_are_persistent_and_nothing_comes_back) {
-  World world(settings_of({"a/# both 1 here/ there/", "b out", "b/+ in 2"}));
+  World world(settings_of({"a/# both 1 here/ there/", "b out 0", "b/+ in 2"}));
   world.settle();
   BOOST_TEST(world.bridge().is_up());
   const codec::Connect& remote = *world.brokers[Side::remote].hello;
@@ -86,8 +86,7 @@ BOOST_AUTO_TEST_CASE(topics_get_the_prefix_of_the_other_side) {
   const std::vector<FakeBroker::Message> in = {{"here/a/y", "2", QoS::at_most_once, false}};
   BOOST_TEST((world.brokers[Side::remote].published == out));
   BOOST_TEST((world.brokers[Side::local].published == in));
-  BOOST_TEST(world.bridge().passage(Side::remote).dropped == 1);
-  BOOST_TEST(world.bridge().passage(Side::remote).lost == 1);
+  BOOST_TEST(world.dead_letters == std::vector<std::string>{"elsewhere=3"});
   BOOST_TEST(world.brokers[Side::remote].idle());
 }
 
@@ -122,7 +121,7 @@ BOOST_AUTO_TEST_CASE(a_message_that_is_refused_for_good_does_not_stop_the_others
   World world(settings_of({"# out 2"}));
   world.settle();
   FakeBroker& remote = world.brokers[Side::remote];
-  remote.answer = ReasonCode::not_authorized;
+  remote.answer = ReasonCode::topic_name_invalid;
   world.brokers[Side::local].offer({"x", "1"});
   world.brokers[Side::local].offer({"x", "2", QoS::at_least_once});
   world.settle();
@@ -131,10 +130,10 @@ BOOST_AUTO_TEST_CASE(a_message_that_is_refused_for_good_does_not_stop_the_others
   world.settle();
   BOOST_REQUIRE_EQUAL(remote.published.size(), 1);
   BOOST_TEST(remote.published[0].payload == "3");
-  BOOST_TEST(world.bridge().passage(Side::local).dropped == 2);
-  BOOST_TEST(world.bridge().passage(Side::local).lost == 2);
+  BOOST_TEST(world.bridge().passage(Side::local).dropped == 0);
+  BOOST_TEST(world.bridge().passage(Side::local).dead_letters == 2);
   BOOST_TEST(world.brokers[Side::local].idle());
-  BOOST_TEST(world.logged("not_authorized"));
+  BOOST_TEST(world.logged("topic_name_invalid"));
 }
 
 BOOST_AUTO_TEST_CASE(a_full_broker_gets_the_message_again_later) {
@@ -145,7 +144,7 @@ BOOST_AUTO_TEST_CASE(a_full_broker_gets_the_message_again_later) {
   world.brokers[Side::local].offer({"x", "1", QoS::at_least_once});
   world.run(100);
   BOOST_TEST(remote.published.empty());
-  BOOST_TEST(world.logged("the other broker refuses a message: quota_exceeded"));
+  BOOST_TEST(world.logged("the other broker refuses the message on \"x\": quota_exceeded"));
   remote.answer = ReasonCode::success;
   world.settle();
   BOOST_REQUIRE_EQUAL(remote.published.size(), 1);
@@ -159,6 +158,21 @@ BOOST_AUTO_TEST_CASE(a_broker_without_qos_2_gets_qos_1) {
   BOOST_REQUIRE_EQUAL(world.brokers[Side::remote].published.size(), 1);
   BOOST_TEST((world.brokers[Side::remote].published[0].qos == QoS::at_least_once));
   BOOST_TEST(world.brokers[Side::local].idle());
+}
+
+BOOST_AUTO_TEST_CASE(a_line_without_a_qos_keeps_that_of_the_publish_from_level_5_on) {
+  for (const std::uint32_t level : {4U, 5U}) {
+    Settings settings = settings_of({"t both"});
+    settings.level = level;
+    World world(settings);
+    world.brokers[Side::remote].max_qos = QoS::at_least_once;
+    world.settle();
+    const auto qos_at = [&](Side side) {
+      return world.brokers[side].subscriptions.at(0).options.qos;
+    };
+    BOOST_TEST((qos_at(Side::local) == (level == 5 ? QoS::exactly_once : QoS::at_most_once)));
+    BOOST_TEST((qos_at(Side::remote) == (level == 5 ? QoS::at_least_once : QoS::at_most_once)));
+  }
 }
 
 BOOST_AUTO_TEST_CASE(a_silent_broker_is_given_up) {

@@ -1,5 +1,5 @@
 // Tests a bridge against fake brokers that imitate the quirks of real ones. The bridge must never
-// hang silently, and may drop a message only if the broker has refused it.
+// hang silently, and may give up a message only if the broker has refused it.
 #include <boost/test/unit_test.hpp>
 #include <optional>
 #include <string>
@@ -50,9 +50,10 @@ BOOST_AUTO_TEST_CASE(a_message_that_ends_each_connection_is_set_aside) {
         if (qos == QoS::exactly_once) BOOST_TEST(world.brokers[to].published.size() == 3U);
         BOOST_TEST(world.brokers[other(to)].idle());
         BOOST_TEST(world.bridge().passage(other(to)).set_aside == 1U);
-        // Allow one extra close. If several messages were in flight at the first close, the bridge
-        // cannot blame it on this message.
-        BOOST_TEST((closes == 5 || closes == 6));
+        BOOST_TEST(world.dead_letters == Texts{"t=bad"});
+        // The sixth close follows the witness. Allow one more: if several messages were in flight
+        // at the first close, the bridge cannot blame it on this message.
+        BOOST_TEST((closes == 6 || closes == 7));
         BOOST_TEST(world.logged("the message on \"t\" is set aside: "));
         BOOST_TEST(world.bridge().troubles().empty());
       }
@@ -141,6 +142,7 @@ BOOST_AUTO_TEST_CASE(a_link_that_flaps_at_random_drops_nothing) {
 
 BOOST_AUTO_TEST_CASE(messages_wait_for_a_bridge_that_has_never_connected) {
   World world(settings_of({"# out 2"}));
+  world.brokers[Side::local].provide("#");
   world.link_works = false;
   world.pass(500);
   world.brokers[Side::local].route({"t", "early"});
@@ -222,7 +224,7 @@ BOOST_AUTO_TEST_CASE(a_code_that_no_ack_may_have_is_a_refusal) {
   BOOST_TEST(world.logged("refuses the message on \"t\": packet_too_large"));
 }
 
-BOOST_AUTO_TEST_CASE(a_message_without_a_valid_topic_is_dropped) {
+BOOST_AUTO_TEST_CASE(a_message_without_a_valid_topic_becomes_a_dead_letter) {
   World world(settings_of({"# in 2 \"\" site/", "# out 2 here/ \"\""}));
   for (const char* topic :
        {"site/", "site", "site/a+", "site/$SYS/broker/connection/cloud/state", "site/good"}) {
@@ -234,7 +236,8 @@ BOOST_AUTO_TEST_CASE(a_message_without_a_valid_topic_is_dropped) {
     BOOST_TEST(topics_at(world.brokers[side]) == Texts{"good"});
     BOOST_TEST(world.brokers[side].idle());
   }
-  BOOST_TEST(world.bridge().passage(Side::remote).dropped == 4U);
+  BOOST_TEST(world.bridge().passage(Side::remote).dead_letters == 4U);
+  BOOST_TEST(world.bridge().passage(Side::local).dead_letters == 1U);
 }
 
 BOOST_AUTO_TEST_CASE(puback_ends_a_message_of_qos_2) {
@@ -250,7 +253,7 @@ BOOST_AUTO_TEST_CASE(puback_ends_a_message_of_qos_2) {
     world.pass(200'000);
     BOOST_TEST(world.brokers[Side::local].idle());
     BOOST_TEST(world.brokers[Side::remote].published.back().topic == "29");
-    BOOST_TEST(world.bridge().passage(Side::local).dropped == 0U);
+    BOOST_TEST(world.dead_letters.empty());
   }
 }
 

@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "mqtt/connectors/bridge/former_topics.h"
-#include "mqtt/protocol/codec/encoder.h"
 #include "tests/mqtt/connectors/bridge/world.h"
 
 namespace skald::bridge::changes_test {
@@ -14,11 +13,6 @@ std::string topics_at(World& world, Side side) {
   std::string all;
   for (const auto& one : world.brokers[side].published) all += (all.empty() ? "" : " ") + one.topic;
   return all;
-}
-
-bool has_filter(World& world, const std::string& filter) {
-  return std::ranges::count(world.brokers[Side::local].subscriptions, filter,
-                            &codec::Subscribe::Entry::filter) > 0;
 }
 
 Settings paused(TopicLines topics) {
@@ -98,103 +92,53 @@ BOOST_AUTO_TEST_CASE(a_removed_line_does_not_let_the_other_broker_publish_for_ev
   }
 }
 
-BOOST_AUTO_TEST_CASE(a_bridge_that_may_not_connect_follows_its_lines) {
-  Settings lacking = settings_of({"b out 2"});
+BOOST_AUTO_TEST_CASE(a_bridge_that_may_not_connect_only_tells_that_it_is_down) {
+  Settings lacking = settings_of({"a out 2"});
   lacking.options.lacks = "a secret";
-  for (const Settings& changed : {paused({"b out 2"}), lacking}) {
-    World world(paused({"a out 2"}));
-    world.settle();
+  for (const Settings& settings : {paused({"a out 2"}), lacking}) {
+    World world(settings);
+    world.brokers[Side::local].provide("a");
     world.brokers[Side::local].route({"a", "1"});
-    world.reload(changed);
-    world.pass(100);
-    for (const char* topic : {"a", "b"}) world.brokers[Side::local].route({topic, "2"});
     world.pass(100'000);
     BOOST_TEST(world.brokers[Side::remote].connections == 0U);
-    BOOST_TEST(world.brokers[Side::local].connections == 2U);
+    BOOST_TEST(world.brokers[Side::local].connections == 1U);
+    BOOST_TEST(world.brokers[Side::local].hello->session_expiry_s == UINT32_MAX);
     BOOST_TEST(world.bridge().troubles().empty());
-    world.reload(settings_of({"b out 2"}));
+    world.reload(settings_of({"a out 2"}));
     world.settle();
-    BOOST_TEST(topics_at(world, Side::remote) == "a b");
-  }
-}
-
-BOOST_AUTO_TEST_CASE(a_bridge_without_a_connection_collects_again_when_its_session_ends) {
-  enum class Why { paused, cut_off, unanswered };
-  for (const Why why : {Why::paused, Why::cut_off, Why::unanswered}) {
-    World world(settings_of({"a out 2"}));
-    FakeBroker &local = world.brokers[Side::local], &remote = world.brokers[Side::remote];
-    world.settle();
-    if (why == Why::paused) world.reload(paused({"a out 2"}));
-    if (why == Why::unanswered) remote.greets = [](const codec::Connect&) { return std::string(); };
-    world.link_works = why != Why::cut_off;
-    world.cut(Side::remote);
-    for (unsigned seconds = 10; seconds < 40; ++seconds) {  // at any moment of its attempts
-      world.pass(seconds * 1000);
-      const unsigned connections = local.connections;
-      local.lose_session();
-      world.pass(2000 + (why == Why::unanswered ? 60'000 : 0));  // the bounds of gap 102
-      BOOST_TEST_REQUIRE(has_filter(world, "a"));
-      BOOST_TEST(local.connections == connections + 1);
-    }
-    BOOST_TEST(world.logged("this node queues no messages of \"a\" for it"));
-    local.route({"a", "1"});
-    remote.greets = nullptr;
-    world.link_works = true;
-    if (why == Why::paused) world.reload(settings_of({"a out 2"}));
-    world.pass(60'000);
     BOOST_TEST(topics_at(world, Side::remote) == "a");
   }
 }
 
-BOOST_AUTO_TEST_CASE(a_paused_bridge_repeats_only_a_refused_subscription_and_backs_off) {
-  World world(paused({"a out 1", "$aws/b out 1", "$SYS/c out 0"}));
-  FakeBroker& local = world.brokers[Side::local];
-  local.refuses_filter = "$aws/b";
-  world.pass(1000);
-  local.closes_at_filter = "a";
-  world.pass(100'000);
-  BOOST_TEST(local.connections <= 4 + 100 / world.bridge().settings().options.retry_max_s);
-  BOOST_TEST(world.lines.size() == 1U);
-  local.refuses_filter.clear();
-  world.pass(6000);
-  BOOST_TEST(has_filter(world, "$aws/b"));
-  const unsigned connections = local.connections;
-  world.pass(100'000);
-  BOOST_TEST(local.connections == connections);
-}
-
-BOOST_AUTO_TEST_CASE(renewals_delay_no_attempt_to_connect) {
-  for (const unsigned retry_max_s : {1U, 10U, 300U}) {
-    const auto attempts = [retry_max_s](const char* refused) {
-      Settings settings = settings_of({"a out 1"});
-      settings.options.retry_max_s = retry_max_s;
-      World world(settings);
-      world.brokers[Side::local].refuses_filter = refused;
-      world.brokers[Side::remote].greets = [](const codec::Connect&) { return std::string(); };
-      world.pass(2'000'000);
-      return world.brokers[Side::remote].connections;
-    };
-    const unsigned usual = attempts(""), with_renewals = attempts("a");
-    BOOST_TEST(with_renewals >= usual * 9 / 10);
-    BOOST_TEST(with_renewals <= usual * 11 / 10);
-  }
-}
-
-BOOST_AUTO_TEST_CASE(a_slow_broker_does_not_delay_the_lines_and_keeps_its_connection) {
-  World world(settings_of({"a out 1"}));
-  world.settle();
-  FakeBroker& remote = world.brokers[Side::remote];
-  remote.greets = [](const codec::Connect&) { return std::string(); };
-  world.reload(settings_of({"b out 1"}));
-  world.pass(Bridge::kCollectMs + 500);
-  BOOST_TEST((has_filter(world, "b") && !has_filter(world, "a")));
-  remote.greets = nullptr;
-  std::string connect;
-  codec::encode(*remote.hello, codec::Version::v5, connect);
-  remote.take(connect);
+BOOST_AUTO_TEST_CASE(a_bridge_connects_only_when_the_node_has_set_its_routes) {
+  bool has_routes = false;
+  Settings settings = settings_of({"a out 1"});
+  settings.has_routes = [&has_routes] { return has_routes; };
+  World world(settings);
+  world.pass(5000);
+  for (const Side side : {Side::local, Side::remote})
+    BOOST_TEST(world.brokers[side].connections == 0U);
+  BOOST_TEST(world.bridge().troubles().size() == 1U);
+  has_routes = true;
   world.pass(1000);
   BOOST_TEST(world.bridge().is_up());
-  BOOST_TEST(remote.connections == 2U);
+  BOOST_TEST(world.bridge().troubles().empty());
+}
+
+BOOST_AUTO_TEST_CASE(a_message_of_a_forgotten_line_becomes_a_dead_letter) {
+  World world(settings_of({"old out 1"}));
+  world.settle();
+  world.link_works = false;
+  world.pass(100);
+  world.brokers[Side::local].route({"old", "1"});
+  TopicLines many;
+  while (many.size() < config::kMaxBridgeTopics) many.push_back(std::to_string(many.size()));
+  world.reload(settings_of(many));
+  world.reload(settings_of({"new out 1"}));
+  world.link_works = true;
+  world.settle();
+  BOOST_TEST(world.dead_letters == std::vector<std::string>{"old=1"});
+  BOOST_TEST(world.brokers[Side::local].idle());
 }
 
 BOOST_AUTO_TEST_CASE(many_changes_of_many_lines_forget_no_removed_line) {

@@ -175,6 +175,7 @@ BOOST_AUTO_TEST_CASE(a_second_accident_does_not_hide_the_loss_of_a_session,
 BOOST_AUTO_TEST_CASE(a_session_that_began_while_the_link_was_down_is_still_new_after_a_restart) {
   World world(settings_of({"out/# out 2"}));
   leave_a_stale_id(world, Side::local);
+  world.brokers[Side::local].provide("out/#");
   world.link_works = false;
   for (int i = 0; i < 2; ++i) {
     world.restart_bridge();
@@ -191,6 +192,7 @@ BOOST_AUTO_TEST_CASE(a_session_that_began_while_the_link_was_down_is_still_new_a
 BOOST_AUTO_TEST_CASE(a_new_local_session_collects_messages_during_the_release) {
   World world(settings_of({"out/# out 2"}));
   leave_a_stale_id(world, Side::local);
+  world.brokers[Side::local].provide("out/#");
   world.restart_bridge();
   world.run(100);
   BOOST_TEST(world.bridge().troubles().size() == 1U);

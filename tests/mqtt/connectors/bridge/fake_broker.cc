@@ -36,6 +36,11 @@ void FakeBroker::lose_session() {
   last_id_ = 0;
 }
 
+void FakeBroker::provide(const std::string& filter) {
+  has_session_ = true;
+  subscriptions = {{std::string(kReleaseNote), {}}, {filter, {.qos = QoS::exactly_once}}};
+}
+
 void FakeBroker::route(const Message& message) {
   if (message.retain) retained[message.topic] = {message, false};
   for (const auto& entry : subscriptions) offer_to(entry, message);
@@ -147,6 +152,7 @@ void FakeBroker::on_publish(const codec::Frame& frame) {
   const Message got{std::string(message.topic), std::string(message.payload), message.qos,
                     message.retain};
   closes_ = closes_at && closes_at(got);
+  if (answers) answer = answers(got);
   if (closes_ || got.topic == ignores_topic) return;
   if (pubrecs_qos_1 && message.qos == QoS::at_least_once) message.qos = QoS::exactly_once;
   if (pubacks_qos_2) message.qos = std::min(message.qos, QoS::at_least_once);

@@ -35,6 +35,9 @@ class FakeBroker {
   /// subscriptions, and stored if its retain flag is set.
   void route(const Message& message);
 
+  /// Makes a new session that collects by this filter, as the bridge's own node does.
+  void provide(const std::string& filter);
+
   void accept();
   void cut();
   /// Drops the client's session, as a broker without persistence does when it restarts.
@@ -69,6 +72,7 @@ class FakeBroker {
   std::optional<codec::QoS> max_qos;
   // The reason code with which the broker acknowledges each publish.
   codec::ReasonCode answer = codec::ReasonCode::success;
+  std::function<codec::ReasonCode(const Message&)> answers;  // if set, it chooses that code
   std::function<bool(const Message&)> closes_at;
   std::string closes_at_filter;
   std::string refuses_filter;  // SUBACK refuses this filter

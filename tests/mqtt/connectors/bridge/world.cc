@@ -33,10 +33,6 @@ World::World(Settings settings, std::uint64_t seed)
 
 void World::restart_bridge() {
   for (const Side side : {Side::local, Side::remote}) cut(side);
-  settings_.has_route = [this](std::string_view filter) {
-    return std::ranges::count(brokers[Side::local].subscriptions, filter,
-                              &codec::Subscribe::Entry::filter) > 0;
-  };
   bridge_ = std::make_unique<Bridge>(settings_, random_.next());
   bridge_->start(now_ms);
 }
@@ -127,6 +123,12 @@ bool World::move(Side side) {
 bool World::step() {
   for (const Side side : {Side::remote, Side::local}) connect_or_close(side);
   for (LogLine& line : bridge_->take_lines()) lines.push_back(std::move(line));
+  for (const DeadLetter& one : bridge_->take_dead_letters()) {
+    if (takes_dead_letters)
+      dead_letters.push_back(
+          std::string(one.message->topic()).append("=").append(one.message->payload()));
+    bridge_->stored(one, takes_dead_letters, now_ms);
+  }
   const Side first = random_.one_in(2) ? Side::local : Side::remote;
   if (move(first) || move(other(first))) {
     idle_ = 0;

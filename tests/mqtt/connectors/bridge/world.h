@@ -36,6 +36,8 @@ class World {
   std::uint64_t now_ms = 1'000'000;
   Both<FakeBroker> brokers;
   std::vector<LogLine> lines;
+  std::vector<std::string> dead_letters;  // as TOPIC=PAYLOAD
+  bool takes_dead_letters = true;
 
  private:
   void connect_or_close(Side side);

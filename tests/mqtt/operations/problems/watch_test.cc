@@ -177,13 +177,13 @@ BOOST_FIXTURE_TEST_CASE(clients_that_change_their_node_have_not_vanished, Nodes)
   BOOST_TEST(told == "2+clients 2-clients ");
 }
 
-BOOST_FIXTURE_TEST_CASE(a_bridge_that_drops_acknowledged_messages_is_an_error, Nodes) {
+BOOST_FIXTURE_TEST_CASE(the_drops_and_dead_letters_of_a_bridge_are_problems, Nodes) {
   nodes[0].readings.bridges = {{.name = "cloud", .dropped = 5}};
   pass(3);
   BOOST_TEST(list() == "messages_skipped \"bridge cloud\"");
-  nodes[0].readings.bridges[0].lost = 5;
+  nodes[0].readings.bridges[0].dead = 5;
   pass(3);
-  BOOST_TEST(list().starts_with("messages_dropped \"bridge cloud\""));
+  BOOST_TEST(list().contains("dead_letters \"dead:bridge:cloud\""));
 }
 
 BOOST_FIXTURE_TEST_CASE(a_flood_of_causes_is_bounded, Nodes) {
