@@ -8,7 +8,7 @@
 
 namespace skald::sink {
 
-/// True if a row of the batch may be at fault for good. A missing partition, which names no constraint,
+/// True if a row of the batch may be at fault. A missing partition, which names no constraint,
 /// can still be made.
 inline bool is_bad_row(std::string_view sqlstate, bool names_constraint) {
   // Cardinality, data, constraints, check options, limits, and RAISE in a trigger.
