@@ -217,11 +217,10 @@ StatList direction_stats(const BridgeStats& bridge, bool is_out) {
       {"skald_bridge_messages_total", "messages that the bridge has passed on",
        is_out ? bridge.sent : bridge.received},
       {"skald_bridge_dropped_total",
-       "messages that the bridge dropped: refused, too large, no longer matching its topics, or "
-       "QoS 0 while the receiver was slow",
+       "messages of QoS 0 that the bridge could not pass on, or dropped for a slow receiver",
        is_out ? bridge.sent_dropped : bridge.received_dropped},
       {"skald_bridge_set_aside_total",
-       "dropped messages that the receiving broker refused by closing the connection",
+       "messages that the receiving broker refused by closing the connection",
        is_out ? bridge.sent_set_aside : bridge.received_set_aside},
       {"skald_bridge_stuck", "1 while the oldest message has made no progress for 30 s",
        is_out ? bridge.sent_stuck : bridge.received_stuck},

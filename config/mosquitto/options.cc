@@ -214,7 +214,7 @@ constexpr Option kOptions[] = {
   {"bridge_require_ocsp", Group::bridge, Rule::guards, "", "",
    "Skald does not ask whether a certificate has been revoked", 0, kOff},
   {"bridge_session_expiry_interval", Group::bridge, Rule::other, "bridge", "session_expiry_s",
-   "at both brokers; 0 is `clean_start = true`"},
+   "at the other broker; 0 is `clean_start = true`"},
   {"bridge_tcp_keepalive", Group::bridge, Rule::needless, "", "", "`keep_alive_s` tests the link"},
   {"bridge_tcp_user_timeout", Group::bridge, Rule::needless, "", "",
    "`keep_alive_s` tests the link"},

@@ -48,7 +48,7 @@ enum class Ground : std::uint8_t {
   X(rejected, asked, none, false)                        \
   X(purged, asked, none, false)                          \
   X(ended, ended, none, false)                           \
-  X(by_bridge, asked, none, false)                       \
+  X(by_bridge, qos0, none, false)                        \
   X(denied, asked, none, false)
 
 #define SKALD_X(reason, ...) reason,

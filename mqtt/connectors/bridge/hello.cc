@@ -52,7 +52,7 @@ codec::Connect hello_to_remote(const Settings& settings, const Dialect& dialect)
   }
   connect.session_expiry_s = options.clean_start ? 0 : options.session_expiry_s;
   connect.receive_maximum = std::min(inflight_or(settings, kWideWindow), settings.receive_maximum);
-  connect.maximum_packet_size = settings.max_packet_size;
+  // No Maximum Packet Size: the broker would discard larger messages, which become dead letters.
   return connect;
 }
 

@@ -10,7 +10,6 @@ std::string state_topic_of(std::string_view name) {
 
 Settings Settings::of(const config::BridgeOptions& options, const config::MqttOptions& mqtt) {
   return {.options = options,
-          .max_packet_size = mqtt.max_packet_size,
           .receive_maximum = mqtt.receive_maximum,
           .send_maximum = mqtt.max_inflight};
 }

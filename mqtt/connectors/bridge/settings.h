@@ -20,7 +20,6 @@ std::string state_topic_of(std::string_view name);
 struct Settings {
   config::BridgeOptions options;
   std::uint32_t level = kLevelNow;        // of the cluster
-  std::uint32_t max_packet_size = 0;      // the local node's Maximum Packet Size
   std::uint16_t receive_maximum = 65535;  // the local node's Receive Maximum
   std::uint16_t send_maximum = 65535;     // its `mqtt.max_inflight`
   /// The local node's retained message of a topic, and the seconds that it has left, if it expires.

@@ -25,7 +25,7 @@ struct BridgeInfo {
   std::uint64_t connects = 0;         ///< how often it has connected
   std::uint64_t sent = 0;             ///< messages to the other broker
   std::uint64_t received = 0;         ///< messages from the other broker
-  std::uint64_t dropped = 0;          ///< messages dropped, summed over both directions
+  std::uint64_t dropped = 0;          ///< messages of QoS 0 dropped, in both directions
   std::vector<std::string> troubles;  ///< its present problems, in words
   std::string remote_text{};  ///< the other broker's last Reason String; empty for the role read
   bool paused = false;        ///< an operator has paused it
