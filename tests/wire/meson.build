@@ -44,7 +44,7 @@ wire_tests = {
   'clients': ['stock_test', 'transports_test', 'client_patterns_test', 'workers_test',
               'applications_test', 'psk_clients_test', 'guide_test'],
   'streams': ['streams_test', 'history_test', 'replay_clients_test', 'changes_test'],
-  'bridges': ['bridge_test', 'bridge_interop_test', 'psk_bridge_test'],
+  'bridges': ['bridge_test', 'bridge_interop_test', 'psk_bridge_test', 'backlog_test'],
   'distance': ['network_test', 'thin_links_test', 'far_nodes_test', 'lost_site_test'],
   'sinks': ['sinks_test', 'quoted_payloads_test', 'rules_test', 'sparkplug_test', 'backfill_test',
     'times_test',

@@ -76,16 +76,18 @@ def test_messages_that_expire_in_a_queue_are_in_all_sums():
 
 @slow
 @OWN
-def test_each_drop_of_a_bridge_is_counted_once():
+def test_a_bridge_counts_a_drop_of_qos_0_once_and_no_dead_letter():
     with Site(1, SMALL) as far, Site(1, SYS + SMALL + f"""[[bridge]]
 name = "far"
 addresses = ["127.0.0.1:{far.node.port}"]
-topics = ["# out 1 up/ small/", "# in 1 small/ down/"]
+topics = ["# out 1 up/ small/", "# in 1 small/ down/", "# out 1 bare/"]
 """) as near:
         for sender, prefix in ((near, "up"), (far, "down")):
             writer = sender.node.client()
             until(lambda: publish_many(writer, f"{prefix}/large", [bytes(3000)]) == [0], "a route")
-        until_counted(near, by_client=1, by_bridge=1)
+        until(lambda: len(near.ask("peek", name="dead:bridge:far")["messages"]) == 2, "letters")
+        near.node.client().send(publish("bare/", "no topic is left", 0))
+        until_counted(near, by_bridge=1)
 
 
 @OWN

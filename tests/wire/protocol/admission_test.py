@@ -91,7 +91,7 @@ def test_a_delayed_message_that_can_never_pass_is_dropped_and_counted():
 
 
 @OWN
-def test_a_bridge_drops_what_can_never_pass_at_either_end():
+def test_a_bridge_sets_aside_what_can_never_pass_at_either_end():
     with Site(1, SMALL_QUEUE) as far, Site(1, SMALL_QUEUE + f"""[[bridge]]
 name = "far"
 addresses = ["127.0.0.1:{far.node.port}"]
@@ -102,7 +102,7 @@ topics = ["# out 1 up/ small/", "# in 1 small/ down/"]
             until(lambda: publish_many(writer, f"{prefix}/large", [bytes(3000)]) == [0], "a route")
             publish_many(writer, f"{prefix}/good", [b"x"])
             equal(reader.next().payload, b"x", "the next message")
-        until(lambda: ask(near.data(0), "bridges")["bridges"][0]["dropped"] == 2, "counted drops")
+        until(lambda: len(near.ask("peek", name="dead:bridge:far")["messages"]) == 2, "letters")
 
 
 @OWN

@@ -105,15 +105,13 @@ def test_a_paused_bridge_collects_by_its_lines():
 
 
 @OWN
-def test_a_paused_bridge_collects_again_when_its_session_ends():
+def test_a_paused_bridge_goes_on_collecting_when_its_session_is_emptied():
     with folder() as place, Mosquitto(place) as far, SetUpSite(1) as site:
         there, sender = subscriber(far.port, 5, ("#", 1)), site.node.client()
         add(site, far.port, "--paused", "true", *topics("a out 1", "b out 1"))
         send(sender, "a", 3)
         until(lambda: "away" in site.ctl("clients", "$bridge/"), "the bridge has left the node")
         site.ctl("end", "$bridge/far", "--yes")
-        site.node.wait_for_log("Bridge far: this node queues no messages of")
-        until(lambda: "$bridge/far" in site.ctl("route", "b"), "its subscription")
         send(sender, "b", 3)
         site.ctl("bridge", "resume", "far")
         expect(there, ("b", 3))
@@ -142,13 +140,13 @@ def test_a_removed_bridge_asks_and_collects_nothing_more():
             site.ctl("bridge", "pause", "far")
             send(site.node.client(), "a", 7)
             said = site.ctl(*remove, fails=True)
-            check("leaves 7 messages unsent in the session $bridge/far" in said, said)
+            check("erases 7 unsent messages in the session $bridge/far" in said, said)
             site.ctl(*remove, "--yes")
             check(not is_collected(site.node, "a"), "it collects")
-            check("the bridge was removed" in site.ctl("route", "a"), "`route` tells it")
+            equal(site.ask("clients", prefix="$bridge/far")["clients"], [], "its session")
             add(site, far.port, *topics("b out 1"))
             send(site.node.client(), "b", 1)
-            expect(there, ("a", 7), ("b", 1))
+            expect(there, ("b", 1))
             until(lambda: site.ask("client", id="$bridge/far")["client"][0]["queued"] == 0, "acks")
             site.ctl(*remove)
 
@@ -165,6 +163,7 @@ def test_a_bridge_or_sink_that_has_left_the_file_collects_nothing_more():
             until(lambda: not is_collected(site.node, "a"), "the bridge has stopped")
             until(lambda: not is_collected(site.node, "b"), "the sink has stopped")
             check(site.ask("client", id="$bridge/far")["client"][0]["queued"] > 0, "its messages")
+            check("the bridge was removed" in site.ctl("route", "a"), "`route` tells it")
             check(site.held()["sink:s"] > 0, "those of the sink")
             site.restart(0, "")
 
@@ -174,11 +173,10 @@ def test_a_change_that_strands_messages_asks():
     with SetUpSite(1, "[tenant.shop]\n") as site:
         add(site, 1, "--paused", "true", *topics("a both 1"))
         site.send("a", "a")
-        for words, loss in (("--tenant shop", "leaves 2 messages unsent"),
+        for words, loss in (("--tenant shop", "erases 2 unsent messages"),
                             ("--tenant shop", "gives the new tenant any messages"),
                             ("--client-id other", "abandons any messages"),
-                            ("--clean-start true", "abandons any messages"),
-                            ("--session-expiry-s 60", "erases up to 2 messages")):
+                            ("--clean-start true", "abandons any messages")):
             said = site.ctl("bridge", "set", "far", *words.split(), fails=True)
             check(loss in said, said)
         site.ctl("bridge", "set", "far", "--keep-alive-s", "9", "--client-id", "far")

@@ -70,7 +70,7 @@ def test_a_removed_line_ends_although_the_bridge_has_lost_its_session():
         equal(take(here)[0], "old")
         site.ctl("bridge", "pause", "far")
         check("paused" in site.ctl("bridges"), "its state")
-        site.ctl("end", "$bridge/far")
+        site.ctl("erase", "--client", "$bridge/far", "--yes")
         site.ctl("bridge", "set", "far", "--topics", "new in 1", "--paused", "false")
         until(lambda: sender.ask(publish("old", "2", 1, 1)).reason == 0x10, "no subscriber")
 
