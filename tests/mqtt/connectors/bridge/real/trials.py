@@ -156,14 +156,14 @@ class Trials:
     def refusal(self):
         if not self.far.refused:
             return "not tried"
-        before = self.node.metric("skald_bridge_dropped_total")
+        before = self.node.metric("skald_queue_waiting")
         publish_all(self.node.port, [(*self.far.refused, 1, False)])
         self.flows()
         elapse(2)  # the metrics are gathered once a second
         if self.node.metric("skald_bridge_set_aside_total"):
             return "set aside"
-        told = self.node.metric("skald_bridge_dropped_total") > before
-        return "dropped, counted" if told else "it acknowledges and drops"
+        told = self.node.metric("skald_queue_waiting") > before
+        return "a dead letter" if told else "it acknowledges and drops"
 
 
 COLUMNS = {"QoS 0 to 2, retained": Trials.steady, "cut link": Trials.cut,
