@@ -22,8 +22,8 @@ class Bridges {
   Bridges(caf::actor_system& system, NodeState& node, CoreActors& core)
       : system_(system), node_(node), core_(core) {}
 
-  /// Starts new bridges, stops removed ones, and restarts changed ones; all, if the level has changed.
-  /// `acceptor` serves their local connections.
+  /// Starts new bridges, stops removed ones, and restarts changed ones; all, if the level has
+  /// changed. `acceptor` serves their local connections.
   void set(const config::Options& options, const caf::actor& acceptor);
   std::vector<caf::actor> actors() const;
   /// Stops the loop. Call it after the bridges' actors have ended.
