@@ -52,7 +52,7 @@ def test_a_new_bridge_collects_beside_a_broker_that_does_not_answer():
         there = subscriber(far.port, 5, ("t", 1))
         far.process.send_signal(signal.SIGSTOP)
         try:
-            near = Near(place, far.port, ["t out 1"])
+            near = Near(place, far.port, ["t"])
             reasons = publish_many(near.client(), "t", numbers(50))
         finally:
             far.process.send_signal(signal.SIGCONT)

@@ -60,6 +60,7 @@ std::vector<std::string> notes_of_level_5(const Denials& recent) {
       "sessions and shared groups lose their default caps; at its share of the disk, each refuses "
       "publishes instead of dropping them",
       "MQTT 3 sessions that have messages no longer end after 60 days",
+      "a line of a bridge's topics without a QoS keeps that of each publish, in place of QoS 0",
       "a clean session whose queue overflows with QoS 1 or 2 is disconnected",
       "a denied MQTT 3 publish of QoS 1 or 2 closes its connection, unless "
       "mqtt.acknowledge_denied is set"};
