@@ -256,8 +256,8 @@ def one_backlog(gigabytes):
         with concurrent.futures.ThreadPoolExecutor() as pool:
             work = pool.submit(end_collector, node, config.data)
             waits = bystand(bystander, work)
-        yield row(f"{gigabytes:g} GB: the bystander's longest wait while it ends, ms", waits[-1], 250,
-                  50, f"erased in {work.result():.0f} s; {used_mb(config.data)[0]:.0f} MB are left")
+        yield row(f"{gigabytes:g} GB: a bystander's longest wait at its end, ms", waits[-1], 250, 50,
+                  f"erased in {work.result():.0f} s; {used_mb(config.data)[0]:.0f} MB are left")
     return costs
 
 
@@ -273,4 +273,4 @@ def session(options):
 SCENES = {"stream": large_stream, "small": small, "queue": queue, "cluster": cluster,
           "retained": retained, "session": session}
 OPTIONS = [old_build("for the ratios"),
-           option("--backlogs", [2, 20], "of `session`, in GB", type=float, nargs="+", metavar="GB")]
+           option("--backlogs", [2, 20], "of `session`", type=float, nargs="+", metavar="GB")]

@@ -60,9 +60,9 @@ void StateMachine::hide_expired(const Work& work, Session& session) {
   plan_sweep(session);
 }
 
-/// Raises Inbox::sent_up_to when a connection has ended, and lowers its mark to that. Without a mark,
-/// hidden messages up to there are dropped at once. Otherwise the next connection would send them,
-/// after newer ones. The caller writes the session's record.
+/// Raises Inbox::sent_up_to when a connection has ended, and lowers its mark to that. Without a
+/// mark, hidden messages up to there are dropped at once. Otherwise the next connection would send
+/// them, after newer ones. The caller writes the session's record.
 void StateMachine::count_as_sent(Work& work, Session& session, Seq up_to) {
   Inbox& inbox = *session.inbox;
   if (inbox.mark > up_to) {

@@ -66,7 +66,7 @@ inline constexpr std::size_t kMaxOutbox = 100'000;
 inline constexpr std::size_t kMaxPresenceBytes = 32 << 20;
 inline constexpr std::uint32_t kDrainGraceS = 30;
 inline constexpr std::uint32_t kMaxTick = 10'000;  // caps Tick::limit, which roughly counts writes
-/// Once a command has this many writes, it leaves the messages that it would erase in bulk to Ticks.
+/// Once a command has this many writes, it leaves the bulk erasure of messages to Ticks.
 inline constexpr std::size_t kBulkWrites = 1000;
 
 class StateMachine {

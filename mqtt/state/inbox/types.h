@@ -28,6 +28,7 @@
 #include "mqtt/state/inbox/deletion.h"
 #include "mqtt/state/inbox/end_reason.h"
 #include "mqtt/state/inbox/name.h"
+#include "mqtt/state/inbox/presence.h"
 #include "mqtt/state/inbox/receipt.h"
 #include "mqtt/state/queue/types.h"
 #include "mqtt/state/stream/types.h"
@@ -51,8 +52,8 @@ constexpr bool may_be_will(const mqtt::PublicationInfo& info) {
 /// command's 2^kIncarnationBits unique numbers. When these run out, an operation is answered
 /// `invalid` and changes nothing.
 inline constexpr std::size_t kMaxLifecycleOperations = 1000;
-/// The sequence number of a message in a session's queue. It starts at Inbox::floor + 1 and is never
-/// reused within the session. Packet ids are derived from it.
+/// The sequence number of a message in a session's queue. It starts above Inbox::floor, and is
+/// never reused within the session. Packet ids are derived from it.
 using Seq = std::uint64_t;
 
 struct Will {
@@ -75,16 +76,6 @@ struct Quota {
     f(max_messages, max_bytes, max_subscriptions);
     f.constant(0);
   }
-};
-
-/// Requests presence events for a connection. The strings are opaque to the state machine; see
-/// mqtt/broker/sessions/presence_messages.h.
-struct Presence {
-  std::string origin;   // included in both "connected" and "disconnected"
-  std::string details;  // included only in the "connected" event
-  bool keeps_state = false;
-
-  void fields(auto& f) { f(origin, details, keeps_state); }
 };
 
 // -- operations -----------------------------------------------------------------------------------
@@ -125,7 +116,7 @@ struct Attach {
   /// only with the same. Otherwise it counts as another user's, except for a clean start.
   std::uint64_t mount = 0;
   bool asks_for_expiry = false;  ///< the client or an operator has chosen `expiry_s`
-  /// Asks for a Mark that covers this many messages. 0: the connection obeys none, as below level 5.
+  /// Asks for a Mark that covers this many messages. 0: none, as below level 5.
   std::uint32_t reach = 0;
 
   void fields(auto& f) {
@@ -310,7 +301,7 @@ struct Finish {
   }
 };
 
-/// The answer to an Attach or Finish with a `reach`. A connection sends a message that has an expiry
+/// The answer to an Attach or Finish with a `reach`. A connection sends a message with an expiry
 /// only up to its mark. So those beyond it are unsent and expire on time, even if the node dies.
 struct Mark {
   Seq before = 0;  // the previous mark; after an Attach, that of the earlier connections
@@ -332,7 +323,7 @@ struct Received {
 
 /// Proposed by the range itself. Handles the sessions and wills that are due by the command's
 /// stamp, and the sessions of ended epochs. Stops after about `limit` writes, but handles at least
-/// one session. A quarter as many more may drop expired messages, and as many more may erase remains.
+/// one session. A quarter as many more may drop expired messages, and as many more erase remains.
 /// Repeat it until next_due_us() and next_sweep_us() are in the future.
 struct Tick {
   std::uint32_t limit = 1000;
@@ -715,28 +706,6 @@ struct RemoveRoutes {
     f(routes);
     if (f.since(2)) f(leaves_tombstones);
   }
-};
-
-/// A client's connect or disconnect event, stored until it is published. Events are numbered and
-/// limited separately from other outbox entries, so no CONNACK or will waits for them.
-struct PresenceEvent {
-  enum class Kind : std::uint8_t { none, connected, disconnected };
-  friend constexpr Kind highest(Kind) { return Kind::disconnected; }
-  /// The change of the client's retained state.
-  enum class State : std::uint8_t { none, set, clear };
-  friend constexpr State highest(State) { return State::clear; }
-
-  std::uint64_t number = 0;  // same format as an Incarnation
-  Name name{};
-  Kind kind = Kind::none;
-  State state = State::none;
-  EndReason reason = EndReason::unknown;
-  std::uint64_t connected_us = 0;  // time stamp of the command that attached the connection
-  std::string user{};
-  std::string origin{};
-  std::string details{};
-
-  void fields(auto& f) { f(kind, state, reason, connected_us, user, origin, details); }
 };
 
 using Effect = std::variant<Deliver, Evict, PublishWill, RemoveRoutes, Settled, queue::Claimed,

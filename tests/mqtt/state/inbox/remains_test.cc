@@ -36,7 +36,7 @@ struct Hoard {
     range.apply(
         Command{.publications = {old}, .operations = std::vector<Operation>(kMessages, insert)});
   }
-  /// Applies Ticks until the remains are gone. A replica that restarts before each must do the same.
+  /// Applies Ticks until the remains are gone. A replica that restarts before each does the same.
   void erase_all() {
     while (range.machine.next_sweep_us() == 0U) {
       StateMachine restarted;
@@ -71,7 +71,7 @@ BOOST_AUTO_TEST_CASE(each_end_of_a_session_runs_in_slices) {
   using Cause = Selection::Cause;
   using End = std::function<Operation(Hoard&)>;
   const auto offline = [](const Operation& operation, std::uint64_t seconds = 0) -> End {
-    return [=](Hoard& hoard) {
+    return [operation, seconds](Hoard& hoard) {
       hoard.range(detach(hoard.me));
       hoard.range.stamp_us += seconds * kSecond;
       return operation;
