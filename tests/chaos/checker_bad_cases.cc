@@ -123,18 +123,6 @@ const std::vector<Case> kBadCases = {
 200 drop id=sub m=1 why=inbox_full
 201 drops n=1
 )")},
-    {"a clean session overflows, and stays connected", "I1", R"(
-0 connect c=1 id=sub clean=1
-1 connack c=1
-2 sub c=1 s=1 f=a/# q=1
-3 suback c=1 s=1 rc=1
-4 connect c=2 id=pub clean=1
-5 connack c=2
-100 pub c=2 m=1 t=a/b q=1 p=1
-101 puback c=2 m=1
-102 drop id=sub m=1 why=queue_full
-20000 drained c=1 quiet=2000
-)"},
     {"reported as dropped, yet delivered", "I1b", setup(R"(
 100 pub c=2 m=1 t=a/b q=1 p=1
 101 puback c=2 m=1

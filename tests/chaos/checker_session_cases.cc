@@ -100,6 +100,18 @@ const std::vector<Case> kSessionCases = {
 40003 suback c=5 s=1 rc=0
 40004 deliver c=5 m=9 t=s r=1
 )")},
+    {"a clean session overflows, and stays connected", "I1", R"(
+0 connect c=1 id=sub clean=1
+1 connack c=1
+2 sub c=1 s=1 f=a/# q=1
+3 suback c=1 s=1 rc=1
+4 connect c=2 id=pub clean=1
+5 connack c=2
+100 pub c=2 m=1 t=a/b q=1 p=1
+101 puback c=2 m=1
+102 drop id=sub m=1 why=queue_full
+20000 drained c=1 quiet=2000
+)"},
 };
 
 }  // namespace

@@ -117,8 +117,6 @@ bool sane(const BatchResult& batch) {
     enough = sane(batch.of(World::kRoom), {{Count::kAcked, 50}}, {Fault::kCrash, Fault::kDrift}) &&
              enough;
   }
-  if (batch.of(World::kRoom)[Count::kSeeds] >= 4)
-    enough = sane(batch.of(World::kRoom), {{Count::kShares, 0.25}}, {}) && enough;
   for (const World world : {World::kWorkers, World::kReceipts, World::kMixed}) {
     if (batch.of(world)[Count::kSeeds] >= 100)
       enough = sane(batch.of(world), {{Count::kAcked, 50}}, {Fault::kCrash}) && enough;
@@ -132,6 +130,11 @@ bool sane(const BatchResult& batch) {
                   {Fault::kCrash, Fault::kDrift}) &&
              enough;
   return enough;
+}
+
+/// Even a small batch of the world `room` must show that absent receivers reach their shares.
+bool shares_run_out(const Stats& of_room) {
+  return of_room[Count::kSeeds] < 4 || sane(of_room, {{Count::kShares, 0.25}}, {});
 }
 
 void print(const Finding& finding) {
@@ -153,7 +156,7 @@ int run_many(Batch batch) {
   }
   std::printf("%llu seeds, %zu violations, %.1f s\n", static_cast<Number>(result.seeds),
               result.findings.size(), took.count());
-  const bool enough = sane(result);
+  const bool enough = sane(result) && shares_run_out(result.of(World::kRoom));
   return enough && result.findings.empty() ? 0 : 1;
 }
 
