@@ -256,7 +256,7 @@ def one_backlog(gigabytes):
         with concurrent.futures.ThreadPoolExecutor() as pool:
             work = pool.submit(end_collector, node, config.data)
             waits = bystand(bystander, work)
-        yield row(f"{gigabytes:g} GB: a bystander's longest wait at its end, ms", waits[-1], 250, 50,
+        yield row(f"{gigabytes:g} GB: a bystander's wait while it ends, ms", waits[-1], 250, 50,
                   f"erased in {work.result():.0f} s; {used_mb(config.data)[0]:.0f} MB are left")
     return costs
 

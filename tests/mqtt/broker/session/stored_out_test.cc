@@ -311,7 +311,7 @@ BOOST_AUTO_TEST_CASE(the_mark_soon_stays_ahead_of_any_pace) {
         goes ? ++next : ++waits;
         mark.finished(goes ? 1 : 0);
         if (const Seq reach = mark.is_urgent() ? mark.ask(1) : 0) {
-          answer = {step + commit, {.up_to = next - 1 + reach}};
+          answer.emplace(step + commit, inbox::Mark{.up_to = next - 1 + reach});
           furthest = std::max(furthest, reach);
         }
       }
