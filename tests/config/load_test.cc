@@ -116,7 +116,7 @@ void check_value(const Key& key, const std::string& value, bool accepted) {
 /// True if the valid values of this key also depend on another key, and not only on its own min and
 /// max.
 bool has_partner(const Key& key) {
-  // Setting the cluster port also requires a data directory.
+  // Setting the cluster port also brings the checks of a cluster.
   if (key.section == "cluster") return key.name == "port";
   return key.name == "write_buffer_low" || key.name == "write_buffer_high";
 }

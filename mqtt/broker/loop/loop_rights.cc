@@ -220,7 +220,7 @@ std::string LoopRights::cause_of_denial(LoopClient& client, const char* why) con
 bool LoopRights::acks_denied(LoopClient& client, std::string_view topic, const char* why) {
   const session::Session& session = client.session();
   const std::string cause = cause_of_denial(client, why);
-  // Each Mosquitto bridge tells its state, for which few roles allow. It would never stay connected.
+  // Each Mosquitto bridge publishes its state, which few roles allow. It could not stay connected.
   const bool acks = session.limits().acknowledge_denied ||
                     session.unmounted(topic).starts_with(topic::kBridgeStates) ||
                     !allows(loop_.node.shared.level(), Feature::closes_for_loss);
