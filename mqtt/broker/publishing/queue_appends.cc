@@ -352,8 +352,8 @@ void QueueAppends::add_copy(Pipeline& pipeline, Publish& publish) {
 const queue::Stamp& QueueAppends::stamp_of(const Publish& publish) {
   using queue::Stamps;
   if (stamp_) return *stamp_;
-  // Ids are public. A sum of two hashes hides the counter, which would tell a reader how much others
-  // publish, and the node's seed, which hash tables use, too.
+  // Ids are public. A sum of two hashes hides the counter, which would tell a reader how much
+  // others publish, and the node's seed, which hash tables use, too.
   const auto hide = [](std::uint64_t secret) {
     return Random(secret).next() + Random(~secret).next();
   };

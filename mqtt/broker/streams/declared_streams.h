@@ -1,5 +1,5 @@
 // Declares the streams that operators define, carries out their other commands, and takes each
-// change to the partitions and the routes. It also keeps the sum of the partitions within max_bytes.
+// change to the partitions and the routes. It also keeps each stream within its max_bytes.
 //
 // A part of the loop's broker; see Declarations. A stream gets its routes only when all partitions
 // know it, and loses them first. So a route never leads to a partition that is still missing. Each
@@ -35,8 +35,8 @@ class DeclaredStreams {
 
   /// Carries out an intent of a partition that this node leads.
   void spread(RangeId range, const stream::Changed& changed);
-  /// Asks all partitions of this one's stream for their sizes, and shrinks the largest if the sum is
-  /// too high. Several nodes may do so at once, because they find about the same size.
+  /// Asks all partitions of this one's stream for their sizes, and shrinks the largest if the sum
+  /// is too high. Several nodes may do so at once, because they find about the same size.
   void weigh(const inbox::Name& partition, const stream::Declaration& declared);
 
   // For DeclaredStates. These bypass the tenant's limits, as the node's file does.

@@ -75,8 +75,8 @@ class Machine {
   tenant::Tallies<Usage>& tallies() { return usages_; }
   /// The prefixes of the partitions that have got messages since the last call.
   std::set<std::string> take_grown() { return std::exchange(grown_, {}); }
-  /// Likewise, those that have begun a chunk or taken a version, so that their stream may now exceed
-  /// its max_bytes. A follower leaves them here, in case it comes to lead.
+  /// Likewise, those that have begun a chunk or taken a version, so that their stream may now
+  /// exceed its max_bytes. A follower leaves them here, in case it comes to lead.
   std::set<std::string> take_unweighed() { return std::exchange(unweighed_, {}); }
   const queue::RecentNumbers& recent() const { return recent_; }
 

@@ -122,8 +122,8 @@ struct Trim {
   void fields(auto& f) { f(version, cut); }
 };
 
-/// Erases the oldest messages until the partition has at most `bytes`, unless the stream has changed
-/// since `version`. With version 0, it only asks for Answer::bytes. From level 5 on.
+/// Erases the oldest messages until the partition has at most `bytes`, unless the stream has
+/// changed since `version`. With version 0, it only asks for Answer::bytes. From level 5 on.
 struct Shrink {
   std::uint64_t version = 0;
   std::uint64_t bytes = 0;
