@@ -20,7 +20,7 @@ struct PublisherNames {
 
 /// Adds user properties with the publisher's names and the time, replacing any of the same names
 /// that the publisher has sent. Afterwards the publication's properties point into `buffer`.
-/// Returns false if they are then beyond the limits of the codec, so that no bridge could read them.
+/// Returns false if they then exceed the limits of the codec, so that no bridge could read them.
 bool add_publisher_properties(mqtt::PublicationView& publication, const PublisherNames& names,
                               WallTime wall, std::string& buffer);
 
