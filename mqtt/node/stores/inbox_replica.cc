@@ -120,11 +120,7 @@ void InboxReplica::tick() {
     load_.on_applied(operations, service_.node().now_us());
     out_.operations += operations;
   }
-  if (allows(range().descriptor().level, Feature::kept_backlogs)) {
-    auto due =
-        backlogs_.step(inbox_of(range()), service_.store().wall_ms(), range().leads_up_to_date());
-    if (found_.empty()) found_ = std::move(due);
-  }
+  review_backlogs();
   if (!range().leads_up_to_date()) {
     leads_ = false;
     expiry_search_ = {};
@@ -143,6 +139,18 @@ void InboxReplica::tick() {
   const auto due_ms = next_due_ms();
   propose_some(due_ms && *due_ms <= service_.store().wall_ms(), !events_done_.empty());
   repeat();
+}
+
+void InboxReplica::review_backlogs() {
+  if (!allows(range().descriptor().level, Feature::kept_backlogs)) return;
+  auto due =
+      backlogs_.step(inbox_of(range()), service_.store().wall_ms(), range().leads_up_to_date());
+  if (found_.empty()) found_ = std::move(due);
+}
+
+std::vector<problem::Symptom> InboxReplica::look_at_backlogs() {
+  review_backlogs();  // what it finds makes the range busy, so the next tick proposes it
+  return backlogs_.take_symptoms();
 }
 
 /// The former leader's node knew for which authors messages are held (broker::DueMessages). This

@@ -87,7 +87,9 @@ class InboxReplica final : public host::Replica {
   }
   void end_pause() { pause_.end(); }
   tenant::Amount cost() const { return usage_.cost(); }
-  std::vector<problem::Symptom> take_symptoms() { return backlogs_.take_symptoms(); }
+  /// Call it once a second, because an idle range gets no ticks, while time and other ranges change
+  /// what its backlogs may hold. Requires: has_machine().
+  std::vector<problem::Symptom> look_at_backlogs();
   range::LoadReport load() {
     return load_.report(range().descriptor().boundary, service_.node().now_us());
   }
@@ -117,6 +119,7 @@ class InboxReplica final : public host::Replica {
   void repeat_claims(bool to_all);
   void repeat_transfers();
   void wake_delayed();
+  void review_backlogs();
   void remove_routes(inbox::RemoveRoutes remove);
 
   Service& service_;

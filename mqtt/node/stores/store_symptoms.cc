@@ -69,7 +69,7 @@ std::vector<problem::Symptom> StoreSymptoms::look(const config::Options& options
     }
     if (service_.kind() != StoreKind::inbox || !replica->has_machine()) continue;
     look_at(static_cast<InboxReplica&>(*replica), options);
-    all.append_range(static_cast<InboxReplica&>(*replica).take_symptoms());
+    all.append_range(static_cast<InboxReplica&>(*replica).look_at_backlogs());
   }
   add_sizes(totals);
   all.append_range(symptoms_.take());
