@@ -326,7 +326,11 @@ void PersistentSessions::tell(Connection& connection) {
   const inbox::Name name = name_of(connection.session());
   Session& session = connection.session();
   const bool may_ask = session.mark() != nullptr && session.state() == Session::State::connected;
-  const std::uint32_t reach = may_ask ? session.mark()->ask(persistent.finished.size()) : 0;
+  std::size_t batch = persistent.finished.size();
+  // The next fetch may be four times as large as the last one, so the mark must grow with them.
+  if (const auto ahead = ahead_.find(connection.session_id); ahead != ahead_.end())
+    batch += 3 * ahead->second.fetched().messages.size() / 2;
+  const std::uint32_t reach = may_ask ? session.mark()->ask(batch) : 0;
   if ((!persistent.finished.empty() || reach != 0) && SKALD_GUARD(Guard::kFinishedTold)) {
     inbox::Finish finish{name, connection.incarnation, std::exchange(persistent.finished, {}),
                          std::exchange(persistent.unacknowledged, {}), reach};
