@@ -16,6 +16,10 @@
 
 namespace skald::stores {
 
+/// Remains, for which next_sweep_us() is 0, get one such command in each tick. Any faster,
+/// the erasures could outrun the store's write-back, and other clients would wait for that.
+constexpr inbox::Tick kTickOfRemains{2000};
+
 static inbox::Machine& machine_of(range::Range& range) {
   return static_cast<inbox::Machine&>(range.machine());
 }
@@ -187,7 +191,7 @@ void InboxReplica::propose_some(bool due, bool with_events) {
   command.operations.assign(found_.begin(), end);
   found_.erase(found_.begin(), end);
   if (due) add_trim(command);
-  if (due) command.operations.emplace_back(inbox::Tick{});
+  if (due) command.operations.emplace_back(next_sweep_us() == 0 ? kTickOfRemains : inbox::Tick{});
   events_proposed_ = std::min<std::size_t>(events_done_.size(), inbox::kMaxTick);
   if (!done_.empty() || events_proposed_ > 0) {
     command.operations.emplace_back(
@@ -213,7 +217,10 @@ void InboxReplica::proposed(const range::Reply& reply) {
   // A failure is retried on the next tick.
   if (reply.outcome != range::Outcome::kDone) return;
   // A sweep goes on at once. With one step for each tick, it could fall behind the publishers.
-  propose_some(has_machine() && next_sweep_us() / 1000 <= service_.store().wall_ms());
+  // Remains do not hurry.
+  if (!has_machine()) return propose_some(false);
+  const std::uint64_t expiry_us = inbox_of(range()).table().next_sweep_us().value_or(UINT64_MAX);
+  propose_some(std::max(expiry_us, next_sweep_us()) / 1000 <= service_.store().wall_ms());
 }
 
 void InboxReplica::intents_done(const std::vector<std::uint64_t>& intents) {
