@@ -257,8 +257,9 @@ void Bridge::note_refusals(std::uint64_t now_ms) {
 }
 
 void Bridge::stored(const DeadLetter& letter, bool is_stored, std::uint64_t now_ms) {
-  if (phase_ != Phase::up || letter.connection_ms != up_ms_) return;  // its sender repeats it
-  if (is_stored) return relay_.stored(letter);
+  const bool is_connected = phase_ == Phase::up && letter.connection_ms == up_ms_;
+  if (is_stored) return relay_.stored(letter, is_connected);
+  if (!is_connected) return;
   down("the queue " + config::dead_queue_of(settings_.options).name + " takes no more dead letters",
        now_ms);
 }

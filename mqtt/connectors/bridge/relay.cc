@@ -67,6 +67,7 @@ void Relay::forget() {
   for (const Side side : {Side::local, Side::remote}) {
     watches_[side].forget();
     subscribers_[side].forget();
+    unacked_[side].clear();
     lowered_[side].reset();
     held_[side].set();
   }
@@ -121,7 +122,10 @@ Relay::Outcome Relay::publish(const Arrival& arrival, const client::Event& event
   if (from == Side::local && message.retain) retained_.retained_seen(arrival.now_ms);
   const bool stale = from == Side::local && message.retain && message.qos == QoS::at_most_once &&
                      retained_.is_stale(message.topic, message.payload);
-  if (stale || subscribers_[from].is_copy(message.topic, clients_[from].subscription_ids())) {
+  const auto letter = unacked_[from].extract(message.packet_id);
+  const bool is_stored = letter && message.dup && letter.mapped()->payload() == message.payload;
+  if (stale || is_stored ||
+      subscribers_[from].is_copy(message.topic, clients_[from].subscription_ids())) {
     acknowledge(from, message.qos, message.packet_id);
   } else if (!name) {
     give_up(from, message, message.topic,
@@ -241,10 +245,11 @@ void Relay::add_dead_letter(Side from, std::uint16_t id, mqtt::PublicationRef me
   dead_letters_.push_back({std::move(message), why, from, id, began_ms_});
 }
 
-void Relay::stored(const DeadLetter& letter) {
+void Relay::stored(const DeadLetter& letter, bool is_connected) {
   ++passages_[letter.from].dead_letters;
   refusal_ = letter.reason + "; it becomes a dead letter";
-  acknowledge(letter.from, letter.message->info().qos, letter.packet_id);
+  if (is_connected) return acknowledge(letter.from, letter.message->info().qos, letter.packet_id);
+  unacked_[letter.from][letter.packet_id] = letter.message;
 }
 
 /// Acks a message for which the receiving broker will send no ack, such as a dead letter. With

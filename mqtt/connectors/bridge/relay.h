@@ -87,8 +87,9 @@ class Relay {
   /// The counters for messages from this side.
   const DirectionCounters& passage(Side from) const { return passages_[from]; }
   std::vector<DeadLetter> take_dead_letters() { return std::exchange(dead_letters_, {}); }
-  /// Acknowledges the message to its sender. Requires: it has come on the present connection.
-  void stored(const DeadLetter& letter);
+  /// Acknowledges the message to its sender. If its connection has ended, that waits for its repeat:
+  /// Mosquitto 2.0.11 closes right after each negative ack.
+  void stored(const DeadLetter& letter, bool is_connected);
   /// Returns and clears the reason why the last message was given up; empty if there is none. QoS 0
   /// messages that are dropped because of a full output buffer leave no reason.
   std::string take_refusal() { return std::exchange(refusal_, {}); }
@@ -145,6 +146,7 @@ class Relay {
   Both<DirectionCounters> passages_;
   std::string refusal_;
   std::vector<DeadLetter> dead_letters_;
+  Both<std::map<std::uint16_t, mqtt::PublicationRef>> unacked_;  // stored ones, by their sender
   Both<Ids> held_{};
   Both<Ids> releasing_;
   /// For each receiving side, one bit per packet id. It is set if the last message with that id

@@ -86,9 +86,10 @@ def test_a_bridged_broker():
                 '[[bridge]]\nname = "cloud"\ntopics = ["up/# out 1"]\n'
                 f'addresses = ["127.0.0.1:{server.getsockname()[1]}"]\n')) as site:
             server.settimeout(SOON)
-            remote = Client.of(server.accept()[0])
-            remote.receive()
-            remote.send(answer)
+            for _ in range(2):  # a bridge with a new session leaves its first connection at once
+                remote = Client.of(server.accept()[0])
+                remote.receive()
+                remote.send(answer)
             expect_shown(site, "bridges")
             check(QUOTE in site.ctl("bridges"), "skald ctl shows it")
             expect_hidden(site, "down: ")

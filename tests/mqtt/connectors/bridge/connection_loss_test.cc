@@ -119,6 +119,7 @@ BOOST_AUTO_TEST_CASE(a_sender_without_its_session_begins_anew) {
       BOOST_TEST_INFO_SCOPE(name_of(loser) << " after " << at << " steps");
       world.run(at);
       world.brokers[loser].lose_session();
+      if (loser == Side::local) world.brokers[loser].provide("out/#");
       world.cut(loser);
       if (at % 2 == 0) world.restart_bridge();
       FakeBroker& receiver = world.brokers[other(loser)];

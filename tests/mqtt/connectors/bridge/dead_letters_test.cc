@@ -100,6 +100,20 @@ BOOST_AUTO_TEST_CASE(a_message_gets_no_ack_until_its_dead_letter_is_stored) {
   }
 }
 
+BOOST_AUTO_TEST_CASE(a_close_after_the_refusal_does_not_repeat_the_dead_letter) {
+  World world(settings_of({"# out 2"}));
+  world.settle();
+  world.brokers[Side::remote].answer = ReasonCode::topic_name_invalid;
+  offer(world.brokers[Side::local], "t", {"1"});
+  std::vector<DeadLetter> letters;
+  for (; letters.empty(); letters = world.bridge().take_dead_letters()) world.step();
+  world.cut(Side::remote);
+  world.bridge().stored(letters.front(), true, world.now_ms);
+  world.settle();
+  BOOST_TEST(world.dead_letters.empty());
+  BOOST_TEST(world.brokers[Side::local].idle());
+}
+
 BOOST_AUTO_TEST_CASE(a_full_side_does_not_stop_the_opposite_direction) {
   for (const Side full : {Side::remote, Side::local}) {
     World world(settings_of({"# both 2"}));
