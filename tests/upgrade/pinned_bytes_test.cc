@@ -97,6 +97,7 @@ void pin_inbox_commands() {
              flag(2),
              flag(3),
              flag(5) ? queue::kNoShare : queue::Share{},
+             {},
              {target(), {}},
              flag(4)},
       Finish{kName, 201, {202, 203}},
@@ -325,7 +326,7 @@ void pin_others_at_level_2() {
   using namespace inbox;
   const Selection selection{up_to(Selection::Cause::tenant_deleted), "t", "p", "u", maybe(1, 9U)};
   for (const Operation& one : std::vector<Operation>{
-           Insert{1, false, 2, false, true, {201, 202}, {target()}, false},
+           Insert{1, false, 2, false, true, {201, 202}, {}, {target()}, false},
            Clean{selection, flag(2), 201, {202, "key"}}, LimitExpiry{kName, 201}, Probe{kName}})
     pin("level2.inbox.command", Command{{}, {one}}, OF(encode_command(v, 2)), decode_command);
   pin_at_level_2("inbox.cleaned", Cleaned{201, {202, "key"}, 203, 204, flag(1), flag(2), flag(3)});

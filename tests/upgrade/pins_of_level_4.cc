@@ -137,7 +137,8 @@ void pin_password_hashes() {
 void pin_identifiers() {
   config::BridgeOptions options;
   options.topics = {"up/# out 1 here/ there/"};
-  pin("level4.bridge_id", std::to_string(bridge::TopicMap(options).first_id(bridge::Side::local)));
+  pin("level4.bridge_id",
+      std::to_string(bridge::TopicMap(options, 4).first_id(bridge::Side::local)));
 
   const std::unique_ptr<X509, decltype(&X509_free)> certificate(X509_new(), X509_free);
   actors::net::set_serial_number(certificate.get(), 401, 402);

@@ -92,6 +92,9 @@ class Model {
   void run(const Advance&) { SKALD_ASSERT(false); }
   void run(const QueueCall&) { SKALD_ASSERT(false); }
   void run(const HandOver&) { SKALD_ASSERT(false); }
+  // See backlogs_test.cc.
+  void run(const CutOff&) { SKALD_ASSERT(false); }
+  void run(const EndIdle&) { SKALD_ASSERT(false); }
   // See receipts_test.cc.
   void run(const SendDirect&) { SKALD_ASSERT(false); }
   void run(const Erase&) { SKALD_ASSERT(false); }

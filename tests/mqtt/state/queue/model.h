@@ -68,6 +68,7 @@ class Model {
   // Nor has it a sink; see sink_state_test.cc.
   static Result run(const PutState&, const Answer&) { return Result::invalid; }
   static Result run(const ReadState&, const Answer&) { return Result::done; }
+  static Result run(const CutOff&, const Answer&) { return Result::done; }
   static Result run(const Wake&, const Answer&) { return Result::invalid; }
 
   const Queue* real() const { return replica_.machine.find(Replica::prefix_of(id_)); }
