@@ -448,7 +448,8 @@ def test_19_dollar_topics(broker):
     client.exchange(publish("$own/x", "x", 1, 1), puback(1))
     equal(watcher.next().topic, "$own/x")
     old = broker.client("", 4)
-    old.exchange(publish("$SYS/x", "evil", 1, 1, 4), puback(1))
+    old.send(publish("$SYS/x", "evil", 1, 1, 4))
+    old.expect_end()
     client.send(publish("fence"))
     watcher.expect(publish("fence"))
 

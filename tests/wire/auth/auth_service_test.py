@@ -31,8 +31,8 @@ def test_the_service_decides():
             for version in (5, 4):
                 bob = broker.user("bob", "bob", version)
                 sends(bob, "up", 0x10)
-                sends(bob, "other", NOT_AUTHORIZED)
                 subscribes(bob, "down/#", 0)
+                sends(bob, "other", NOT_AUTHORIZED)
                 broker.refused(BAD_PASSWORD if version == 5 else 4, "bob", "wrong", version, "b")
             sends(broker.user("root", "r"), "anything", 0x10)
             quiet(broker.user("ok", "ok"))
@@ -110,7 +110,7 @@ def test_the_service_decides_about_topics():
             refused = NOT_AUTHORIZED if version == 5 else 0x80
             sends(bob, "up/1", 0x10)
             sends(bob, "publish/1", 0x10)
-            sends(bob, "subscribe/1", NOT_AUTHORIZED)
+            sends(broker.user("bob", f"denied{version}", version), "subscribe/1", NOT_AUTHORIZED)
             sends(bob, "local/1", 0x10)
             subscribes(bob, "subscribe/#", 0)
             subscribes(bob, "publish/#", refused)

@@ -19,9 +19,9 @@ def test_tokens_name_users_and_their_rights():
             bob = broker.user("ignored", "bob", version, password=token(
                 sub="bob", acl={"pub": ["up/${clientid}"], "sub": ["down/${username}/#"]}))
             sends(bob, "up/bob", 0x10)
-            sends(bob, "up/eve", NOT_AUTHORIZED)
             subscribes(bob, "down/bob/#", 0)
             subscribes(bob, "down/#", NOT_AUTHORIZED if version == 5 else 0x80)
+            sends(bob, "up/eve", NOT_AUTHORIZED)
         broker.wait_for_log("as bob .*u'bob'")
         free = broker.user("", "free", password=token(sub="free", tenant="other"))
         sends(free, "up/bob", 0x10)

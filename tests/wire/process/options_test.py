@@ -16,6 +16,7 @@ DATABASE = b"\x00\xb5\x00mosquitto db" + bytes(4) + (6).to_bytes(4, "big")
 REFUSED = (
     ("node --trust-clock --check", "--trust-clock"),
     ("node --trust-clock --print-config", "--trust-clock"),
+    ("node --memory --data data", "excludes"),
     ("node --restore file --check", "--restore"),
     ("node --restore file --print-config", "--restore"),
     *((f"passwd bob --file new --delete {other}", "excludes")
