@@ -82,7 +82,7 @@ class Guarded(Configured):
 def sends(client, topic, reason, payload=b"x", retain=False, properties=b""):
     """A QoS 1 publish is answered by `reason`. A denial ends a connection of MQTT 3."""
     client.send(publish(topic, payload, 1, 7, client.version, retain=retain, properties=properties))
-    if reason == NOT_AUTHORIZED and client.version != 5:
+    if reason == 0x87 and client.version != 5:
         client.expect_end()
         return
     while (packet := client.next()).type == 3:  # its own message may come first
