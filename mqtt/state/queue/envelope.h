@@ -56,8 +56,8 @@ struct Stamp {
   std::uint16_t later_ms = 0;
   std::string_view client_id{};
   std::string_view user{};
-  std::uint16_t id_prefix =
-      0;  ///< not stored; only for a message that a stream has without a Stamp
+  /// The microseconds, so that ids sort like times. Backfills replace it for old messages.
+  std::uint16_t id_prefix = static_cast<std::uint16_t>(time_us % 1000);
 
   Id id() const { return {time_us / 1000, id_prefix, id_bits}; }
 };
