@@ -71,7 +71,7 @@ BOOST_AUTO_TEST_CASE(a_client_that_crosses_the_last_resort_keeps_its_session) {
 BOOST_AUTO_TEST_CASE(below_level_5_the_usual_expiry_spares_nothing) {
   Absent range(kUsualExpiryS);
   const std::uint64_t later_us = range.stamp_us + (kUsualExpiryS + 1) * kSecond;
-  range.machine.apply({.stamp_us = later_us, .channel = {}, .level = 4}, {{}, {Tick{}}});
+  range.machine.apply({.stamp_us = later_us, .level = 4, .channel = {}}, {{}, {Tick{}}});
   BOOST_TEST(range.machine.session(kName) == nullptr);
 }
 

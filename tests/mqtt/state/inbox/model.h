@@ -77,8 +77,6 @@ class Model {
   void run(const Clean&) { SKALD_ASSERT(false); }
   void run(const LimitExpiry&) { SKALD_ASSERT(false); }
   void run(const Probe&) { SKALD_ASSERT(false); }
-  void run(const CutOff&) { SKALD_ASSERT(false); }
-  void run(const EndIdle&) { SKALD_ASSERT(false); }
   void run(const Release& release);
   void run(const Insert& insert);
   void run(const Finish& finish);
