@@ -35,7 +35,7 @@ enum class Count : std::uint8_t {
   kSyncs,
   kServed,     ///< checks for stale reads, made on replicas that hold a serve lease
   kShares,     ///< runs in which an absent receiver has reached its share, and refused publishes
-  kOverflows,  ///< runs in which a connection was closed with 0x97
+  kOverflows,  ///< runs in which a clean session without a limit has overflowed
 };
 inline constexpr std::size_t kCounts = 19;
 const char* name_of(Count count);

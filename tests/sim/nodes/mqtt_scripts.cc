@@ -98,11 +98,13 @@ struct Writer {
   std::vector<std::string> read_slowly = {};
   Micros pause = 30 * kMillisecond;
   std::uint64_t burst = 6;
+  std::size_t padding = 0;
 };
 
 /// Publishes in bursts, and reconnects whenever the connection is lost.
 Script write(MqttStage& stage, Writer writer) {
   MqttSession& session = stage.session(writer.client, writer.expiry_s, writer.v5);
+  session.padding = writer.padding;
   Random& random = stage.random();
   while (!stage.stopping) {
     MqttConnection& connection = stage.connect(session);
@@ -629,11 +631,13 @@ void begin(MqttStage& stage, MqttLoad load) {
 }
 
 /// The publishers use transient sessions, so they never resend a message.
-void begin_full_queues(MqttStage& stage) {
+void begin_full_queues(MqttStage& stage, std::size_t padding) {
   for (std::size_t i = 0; i < 2; ++i) {
-    stage.run(write(
-        stage,
-        {.client = numbered("w8-pub-", i), .topics = {"w8/"}, .qos = {1}, .read_slowly = {"w8/"}}));
+    stage.run(write(stage, {.client = numbered("w8-pub-", i),
+                            .topics = {"w8/"},
+                            .qos = {1},
+                            .read_slowly = {"w8/"},
+                            .padding = padding}));
   }
   const std::vector<std::string> all = {"w8/#"};
   stage.run(

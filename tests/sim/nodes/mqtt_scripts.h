@@ -93,7 +93,7 @@ inline constexpr std::size_t kMqttLoads = 7;
 void begin(MqttStage& stage, MqttLoad load);
 /// Starts a workload that overflows small queues. It runs instead of all other workloads. The nodes
 /// must trace its topics, "w8/#".
-void begin_full_queues(MqttStage& stage);
+void begin_full_queues(MqttStage& stage, std::size_t padding);
 /// Starts devices that connect, disconnect and take over sessions, and subscribers (including an
 /// ordered group) that watch their presence events.
 void begin_presence_events(MqttStage& stage);

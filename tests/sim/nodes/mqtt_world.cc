@@ -60,7 +60,8 @@ class MqttWorld {
       schedule_clock_steps();
     }
     watch_queues();
-    if (options_.node.traced == kOfFullQueues) begin_full_queues(stage_);
+    if (options_.node.traced == kOfFullQueues)
+      begin_full_queues(stage_, options_.has_limits ? 0 : 500);
     if (has_presence()) begin_presence_events(stage_);
     if (options_.seed >= kFirstSeedOfNewIds) begin_new_ids(stage_);
     for (std::size_t i = 0; i < kMqttLoads; ++i) {
@@ -103,7 +104,8 @@ class MqttWorld {
       outcome.stats[Count::kSyncs] += node->disk().counters().syncs;
     }
     outcome.stats[Count::kShares] = greedy_ && greedy_->has_filled_a_share() ? 1 : 0;
-    outcome.stats[Count::kOverflows] = stage_.history.text().contains(" srv=1 rc=151") ? 1 : 0;
+    outcome.stats[Count::kOverflows] =
+        !options_.has_limits && stage_.history.text().contains(" why=queue_full") ? 1 : 0;
     outcome.stats[Count::kSplits] = operator_.members().front()->inbox_splits();
     return outcome;
   }
@@ -393,6 +395,7 @@ void fill_queues(Random& random, MqttOptions& options) {
   } else {
     options.node.delivery_bytes = 64 << 10;
     mqtt.publisher_credit = 1 << 10;
+    mqtt.slow_receiver_timeout_ms = 100;
   }
 }
 
