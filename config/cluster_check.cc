@@ -30,8 +30,7 @@ class Check {
     if (loaded_.options.node.data_dir.empty()) {
       fail("port", std::to_string(cluster_.port),
            "a node of a cluster needs a [node] data_dir; with an empty one, restarting the nodes "
-           "one "
-           "after the other would lose everything");
+           "one after the other would lose everything");
     }
     if (errors_.empty()) check_exposure();
     if (errors_.empty()) warn();

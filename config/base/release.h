@@ -37,8 +37,8 @@ enum class Feature : std::uint8_t {
   role_limits,
   sliced_end,     ///< Ticks erase the messages of an ended session, if they are many
   stream_pool,    ///< the partitions of a stream share its max_bytes
-  stream_stamps,  ///< a stream keeps ids, times and publishers; sinks get distinct milliseconds
   stream_skew,    ///< a chunk records how the wall clock differed from node time
+  stream_stamps,  ///< a stream keeps ids, times and publishers; sinks get distinct milliseconds
   tenant_certificates,
   tenant_erasure,
   tombstone_expiry,
@@ -54,9 +54,6 @@ struct FeatureRule {
 
 constexpr FeatureRule rule_of(Feature feature) {
   switch (feature) {
-    case Feature::bridge_emptied:
-    case Feature::bridge_keeps_qos:
-      return {5};
     case Feature::bridge_psk:
       return {4, "a pre-shared key needs level 4; see `skald ctl level`"};
     case Feature::foreign_hashes:
@@ -71,10 +68,11 @@ constexpr FeatureRule rule_of(Feature feature) {
       return {4, "a tenant's token can erase once the cluster has level 4; ask its operator"};
     case Feature::until_end:
       return {4, "--until-end needs level 4; see `skald ctl level`"};
+    case Feature::bridge_emptied:
+    case Feature::bridge_keeps_qos:
     case Feature::closes_for_loss:
     case Feature::kept_backlogs:
     case Feature::sliced_end:
-      return {5};
     case Feature::stream_pool:
     case Feature::stream_stamps:
       return {5};
