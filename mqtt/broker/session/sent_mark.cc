@@ -11,7 +11,10 @@ bool SentMark::admits(inbox::Seq seq, bool has_room) {
   return false;
 }
 
-std::size_t SentMark::reserve(std::size_t batch) const { return window_ / 4 + 2 * (pace_ + batch); }
+/// It is never 0, because the pace is measured on it.
+std::size_t SentMark::reserve(std::size_t batch) const {
+  return (window_ / 4) + (2 * (pace_ + std::max(batch, 1UZ)));
+}
 
 bool SentMark::is_short(std::size_t batch) const {
   return !is_asking_ && (is_blocked_ || used_ + window_ + reserve(batch) > reach_);

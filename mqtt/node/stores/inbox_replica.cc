@@ -216,9 +216,9 @@ void InboxReplica::proposed(const range::Reply& reply) {
   done_proposed_.clear();
   // A failure is retried on the next tick.
   if (reply.outcome != range::Outcome::kDone) return;
-  // A sweep goes on at once. With one step for each tick, it could fall behind the publishers.
-  // Remains do not hurry.
   if (!has_machine()) return propose_some(false);
+  // A sweep of expired messages goes on at once. With one step for each tick, it could fall behind
+  // the publishers. Remains wait for the next tick.
   const std::uint64_t expiry_us = inbox_of(range()).table().next_sweep_us().value_or(UINT64_MAX);
   propose_some(std::max(expiry_us, next_sweep_us()) / 1000 <= service_.store().wall_ms());
 }
