@@ -72,7 +72,8 @@ BOOST_AUTO_TEST_CASE(a_node_of_a_cluster) {
 
 BOOST_AUTO_TEST_CASE(what_does_not_fit_together_is_refused) {
   const std::pair<std::string, const char*> cases[] = {
-      {"[cluster]\nport = 8900", "node.toml:2: [cluster] port = 8900: a node of a cluster needs"},
+      {"[cluster]\nport = 8900\n[node]\ndata_dir = ''",
+       "node.toml:2: [cluster] port = 8900: a node of a cluster needs"},
       {"[cluster]\nbootstrap = true", "node.toml:2: [cluster] bootstrap needs [cluster] port"},
       {"[cluster]\nseed_endpoints = ['a:1']", "seed_endpoints needs [cluster] port"},
       {"[cluster]\ndomain_name = 'a'", "domain_name needs [cluster] port"},

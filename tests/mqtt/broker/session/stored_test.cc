@@ -310,13 +310,18 @@ BOOST_AUTO_TEST_CASE(receive_maximum) {
   client.publish(5, "e");
   BOOST_TEST(client.peer.received() == (Lines{"PUBCOMP 2", "PUBCOMP 3"}));
   client.publish(6, "f");
-  BOOST_TEST(client.peer.received() == Lines{"DISCONNECT 0x93"});
+  const Lines acks_then_end{"PUBREC 4", "PUBREC 5", "DISCONNECT 0x93"};
+  for (const std::size_t i : {1U, 2U})
+    client.peer.session.acknowledge_deferred(client.tickets.at(i), ReasonCode::success);
+  BOOST_TEST(client.peer.received() == acks_then_end);
   Lasting other(workspace);
   other.resumes(resume);
   other.publish(4, "d");
   other.publish(5, "e");
   other.publish(3, "c");
-  BOOST_TEST(other.peer.received() == Lines{"DISCONNECT 0x93"});
+  for (const std::uint32_t ticket : other.tickets)
+    other.peer.session.acknowledge_deferred(ticket, ReasonCode::success);
+  BOOST_TEST(other.peer.received() == acks_then_end);
 }
 
 /// A PUBREC with an error frees the packet id. A resent publish that the inbox has already accepted
