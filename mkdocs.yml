@@ -36,7 +36,8 @@ nav:
       - guides/first-client.md
       - guides/first-cluster.md
       - guides/settings.md
-      - Compared with other brokers: repository/README.md
+      - reference/comparison.md
+      - Skald at a glance: repository/README.md
   - Build:
       - Applications:
           - guides/applications.md
@@ -133,5 +134,3 @@ nav:
           - internals/releases.md
           - internals/containers.md
           - internals/proof.md
-          - internals/results.md
-          - internals/benchmarks.md

@@ -15,7 +15,7 @@ from tests.bench.brokers import raise_file_limit
 from tests.bench.options import BadOptions, option
 from tests.bench.peers_clients import Traffic
 from tests.bench.peers_clusters import CLUSTERS, NODES
-from tools.testbed import ROOT, elapse
+from tools.testbed import ROOT, elapse, output, read_file
 
 WARM_UP_S = 1
 LINGER_S = 0.3  # for late duplicates, and the broker's work on the last acknowledgements
@@ -130,6 +130,8 @@ def main(options):
     if options.write and (options.only, options.scenes) != ([*CLUSTERS], SCENES):
         raise BadOptions("--write needs all brokers and all scenes")
     raise_file_limit()
+    measured = peers_report.conditions(output("--version").split()[1],
+                                       len(os.sched_getaffinity(0)), read_file("/proc/cpuinfo"))
     found, began = collections.defaultdict(dict), time.monotonic()
 
     def note(text):
@@ -150,8 +152,8 @@ def main(options):
                                     else measure(cluster, name, options.seconds))
     note("done")
     report = peers_report.Report(found, {key: CLUSTERS[key].title for key in options.only}, LOADS)
-    print(report.details())
+    print(f"{measured}\n\n{report.details()}")
     if options.write:
-        report.write()
+        report.write(measured)
     return int(any(scene.get("skald", {}).get(count) for scene in found.values()
                    for count in ("missing", "unacked", "wrong")))

@@ -1,4 +1,7 @@
-"""The figures of `./dev bench peers` as tables and as a plot, which it writes into documents."""
+"""The figures of `./dev bench peers` as tables and as a plot, which it writes into documents.
+
+`python3 -m tests.bench.peers_report` measures nothing. It copies the headline figures from the
+page of benchmarks into the README."""
 import collections
 import os
 import re
@@ -6,23 +9,28 @@ import textwrap
 
 from tools.testbed import ROOT, check, read_file, write_file
 
-DETAILS, PLOT = "docs/reference/benchmarks.md", "docs/reference/peers.svg"
+README = os.path.join(ROOT, "README.md")
+DETAILS = os.path.join(ROOT, "docs/reference/benchmarks.md")
+PLOT = os.path.join(ROOT, "docs/reference/peers.svg")
 BLOCK = re.compile(r"(?<=<!-- peers -->\n).*?(?=<!-- /peers -->)", re.S)
 SYNCED_PEERS = ("nats", "rabbitmq")
 COUNTS = {"missing": "acknowledged, but missing", "unacked": "never acknowledged",
           "duplicates": "duplicates", "wrong": "damaged, or at the wrong session",
           "reconnects": "attempts to reconnect"}
 
-# `figure`: its key among the results of a scene. It is shown times `factor`, with `unit`.
-Row = collections.namedtuple("Row", "title scene figure factor unit", defaults=(1, ""))
-SUMMARY = [
-    Row("CPU for a message at 1,000 a second", "telemetry", "cpu", 1e3, " ms"),
-    Row("median delay at that rate", "telemetry", "p50", 1e3, " ms"),
-    Row("messages a second at full speed", "fan-in", "rate"),
-    Row("idle CPU", "idle", "cores", 100, " %"),
-    Row("idle memory", "idle", "memory", 1, " MB"),
-    Row("acked messages lost at a kill", "kill", "missing"),
-    Row("longest delay at a kill", "kill", "delivery_wait", 1, " s"),
+# `figure`: its key among the results of a scene. It is shown times `factor`.
+Row = collections.namedtuple("Row", "title scene figure factor", defaults=(1,))
+# The rows of the README: their title and unit, and the table and row of the page that they repeat.
+TELEMETRY = "300 devices to one session, 1,000 a second"
+HEADLINES = [
+    ("CPU for a message at 1,000 a second", " us", "CPU for a message, us", TELEMETRY),
+    ("median delay at that rate", " ms", "median delay, ms", TELEMETRY),
+    ("messages a second at full speed", "", "messages a second",
+     "50 devices to one session, full speed"),
+    ("idle CPU", " %", "idle", "CPU, % of a core"),
+    ("idle memory", " MB", "idle", "memory, MB"),
+    ("acked messages lost at a kill", "", "a node is killed", "acknowledged, but missing"),
+    ("longest delay at a kill", " s", "a node is killed", "longest delay of a delivery, s"),
 ]
 
 
@@ -34,6 +42,45 @@ def number(value):
 def table(head, rows):
     return "".join(f"| {' | '.join(cells)} |\n" if cells else "|---" * len(head) + "|\n"
                    for cells in (head, None, *rows))
+
+
+def conditions(version, cores, cpuinfo):
+    """The sentence above the tables. On Arm, /proc/cpuinfo may have only the numbers of a model."""
+    fields = {name: " ".join(value.split())
+              for name, value in re.findall(r"(?m)^(\w[\w ]*?)\s*:[ \t]*(\S.*)", cpuinfo)}
+    numbers = [f"{name} {fields[name]}" for name in ("CPU implementer", "CPU part")
+               if name in fields]
+    model = fields.get("model name") or ", ".join(numbers) or "not recorded"
+    return f"Measured with Skald {version}. Cores: {cores}. Processor: {model}."
+
+
+def block_of(path):
+    """The generated part of a page."""
+    blocks = BLOCK.findall(read_file(path))
+    check(len(blocks) == 1, f"{path} has no place for the figures")
+    return blocks[0].strip() + "\n"
+
+
+def write_block(path, block):
+    block_of(path)
+    write_file(path, BLOCK.sub(lambda _: f"\n{block}\n", read_file(path)))
+
+
+def headlines(details):
+    """The block of the README, from that of the page: its conditions, and the brokers that sync."""
+    measured, *tables = details.strip().split("\n\n")
+    cells = {}
+    for text in tables:
+        head, _, *rows = (line[2:-2].split(" | ")[:2 + len(SYNCED_PEERS)]
+                          for line in text.splitlines())
+        cells.update({(head[0], row[0]): row[1:] for row in rows})
+    rows = [[title, *(re.sub(r"[\d,.]+", rf"\g<0>{unit}", cell) for cell in cells[source, row])]
+            for title, unit, source, row in HEADLINES]
+    return f"{table(['', *head[1:]], rows)}\n{measured}\n"
+
+
+def update_readme():
+    write_block(README, headlines(block_of(DETAILS)))
 
 
 class Report:
@@ -58,12 +105,12 @@ class Report:
         return "skald" in values and row.figure not in ("sent", "clients") and any(
             values[key] < values["skald"] for key in SYNCED_PEERS if key in values)
 
-    def table_of(self, title, rows, brokers):
+    def table_of(self, title, rows):
         def cell(row, broker):
-            text = self.shown(row, broker) + row.unit
+            text = self.shown(row, broker)
             return f"**{text}**" if broker == "skald" and self.loses(row) else text
-        return table([title, *(self.titles[key] for key in brokers)],
-                     [[row.title, *(cell(row, key) for key in brokers)] for row in rows])
+        return table([title, *self.titles.values()],
+                     [[row.title, *(cell(row, key) for key in self.titles)] for row in rows])
 
     def sections(self):
         def of_loads(figure, factor, wanted=lambda load: True):
@@ -88,12 +135,9 @@ class Report:
             Row("longest delay of a delivery, s", "kill", "delivery_wait")]
 
     def details(self):
-        return "\n".join(self.table_of(title, present, self.titles)
+        return "\n".join(self.table_of(title, present)
                          for title, rows in self.sections()
                          if (present := [row for row in rows if row.scene in self.found]))
-
-    def summary(self):
-        return self.table_of("", SUMMARY, ("skald", *SYNCED_PEERS))
 
     def plot(self):
         """A column of bars for each load, each with a scale of its own."""
@@ -122,10 +166,11 @@ class Report:
                 text(x + length + 4, y + 11, number(cost))
         return "\n".join([*parts, "</svg>\n"])
 
-    def write(self):
-        write_file(os.path.join(ROOT, PLOT), self.plot())
-        for page, block in (("README.md", self.summary()), (DETAILS, self.details())):
-            path = os.path.join(ROOT, page)
-            text, count = BLOCK.subn(f"\n{block}\n", read_file(path))
-            check(count == 1, f"{page} has no place for the figures")
-            write_file(path, text)
+    def write(self, measured):
+        write_file(PLOT, self.plot())
+        write_block(DETAILS, f"{measured}\n\n{self.details()}")
+        update_readme()
+
+
+if __name__ == "__main__":
+    update_readme()
