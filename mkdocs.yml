@@ -96,7 +96,7 @@ nav:
           - reference/metrics.md
           - reference/log.md
       - Behaviour:
-          - reference/mqtt.md
+          - reference/guarantees.md
           - reference/clients.md
           - reference/limits.md
           - reference/waits.md
@@ -117,12 +117,14 @@ nav:
           - internals/publish.md
           - internals/delivery.md
           - internals/inboxes.md
+          - internals/queues.md
           - internals/streams.md
           - internals/components.md
       - Replication:
           - internals/stores.md
           - internals/ranges.md
           - internals/cluster.md
+          - internals/clocks.md
           - internals/problems.md
           - internals/damage.md
           - internals/set-up.md
