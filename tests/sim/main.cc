@@ -108,8 +108,7 @@ bool sane(const BatchResult& batch) {
              enough;
   }
   if (batch.of(World::kMembers)[Count::kSeeds] >= 100) {
-    enough = sane(batch.of(World::kMembers),
-                  {{Count::kAcked, 50}, {Count::kStarts, 5}, {Count::kOverflows, 0.02}},
+    enough = sane(batch.of(World::kMembers), {{Count::kAcked, 50}, {Count::kStarts, 5}},
                   {Fault::kCrash, Fault::kPause, Fault::kPartition, Fault::kMembership}) &&
              enough;
   }
@@ -132,9 +131,14 @@ bool sane(const BatchResult& batch) {
   return enough;
 }
 
-/// Even a small batch of the world `room` must show that absent receivers reach their shares.
-bool shares_run_out(const Stats& of_room) {
-  return of_room[Count::kSeeds] < 4 || sane(of_room, {{Count::kShares, 0.25}}, {});
+/// Checks that absent receivers have reached their shares, and that clean sessions have overflowed.
+/// Some ranges of seeds of the world `members` have other workloads.
+bool receivers_fill_up(const Batch& batch, const BatchResult& result) {
+  const Stats& room = result.of(World::kRoom);
+  if (room[Count::kSeeds] >= 4 && !sane(room, {{Count::kShares, 0.5}}, {})) return false;
+  const Stats& members = result.of(World::kMembers);
+  return members[Count::kSeeds] < 100 || batch.first > 1'000'000 ||
+         sane(members, {{Count::kOverflows, 0.02}}, {});
 }
 
 void print(const Finding& finding) {
@@ -156,7 +160,7 @@ int run_many(Batch batch) {
   }
   std::printf("%llu seeds, %zu violations, %.1f s\n", static_cast<Number>(result.seeds),
               result.findings.size(), took.count());
-  const bool enough = sane(result) && shares_run_out(result.of(World::kRoom));
+  const bool enough = sane(result) && receivers_fill_up(batch, result);
   return enough && result.findings.empty() ? 0 : 1;
 }
 
