@@ -87,8 +87,8 @@ class Relay {
   /// The counters for messages from this side.
   const DirectionCounters& passage(Side from) const { return passages_[from]; }
   std::vector<DeadLetter> take_dead_letters() { return std::exchange(dead_letters_, {}); }
-  /// Acknowledges the message to its sender. If its connection has ended, that waits for its repeat:
-  /// Mosquitto 2.0.11 closes right after each negative ack.
+  /// Acknowledges the message to its sender. If its connection has ended, that waits for its
+  /// repeat: Mosquitto 2.0.11 closes right after each negative ack.
   void stored(const DeadLetter& letter, bool is_connected);
   /// Returns and clears the reason why the last message was given up; empty if there is none. QoS 0
   /// messages that are dropped because of a full output buffer leave no reason.
