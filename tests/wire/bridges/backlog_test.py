@@ -69,9 +69,9 @@ def test_a_line_without_a_qos_keeps_that_of_the_publish():
             for qos in (1, 2):
                 deliver(site.node.client(), "t", "waits", qos)
             site.ctl("bridge", "resume", "far")
+            equal([take(there)[1:3] for _ in range(2)], [("waits", 1), ("waits", 2)])
             deliver(site.node.client(), "t", "live", 0)
-            got = [take(there)[1:3] for _ in range(3)]
-            equal(sorted(got), [("live", 0), ("waits", 1), ("waits", 2)])
+            equal(take(there)[1:3], ("live", 0))
 
 
 @slow
