@@ -168,13 +168,16 @@ SKALD_MQTT_CASE(an_absent_receiver_refuses_at_its_share_and_keeps_what_was_admit
     world.subscribe(first, prefix + "a", codec::QoS::at_least_once);
     first.disconnect();
     const MqttConnection& bystander = world.reader("a", 0);
-    std::size_t taken = world.put("a", 300);
-    taken += world.burst("a", 15);
-    taken += world.put("a", 300);
-    world.expect("P9", "taken", taken, 300, 400);  // 64 % of the disk are 335 messages
+    std::size_t taken = world.put("a", 600);
+    world.expect("P9", "taken", taken, 300, 370);  // 64 % of the disk are 335 messages
+    // In one of these steps, the backlog is just below its share when the burst comes.
+    for (std::uint64_t step = 1; step <= 10; ++step) {
+      world.resize(&tenant::Amount::disk, 8 * kMebibyte + step * kMebibyte / 16, 2);
+      taken += world.burst("a", 15);
+    }
     world.expect("I16", "delivered to others", world.delivered(bystander), taken);
     const MqttConnection& returned = world.connect_to(3, away);
-    world.pass(10 * kSecond);
+    world.pass(20 * kSecond);
     world.expect("I1", "delivered after the return", world.delivered(returned), taken);
     world.expect("P9", "taken afterwards", world.put("a", 10), 10);
     if (!world.first.none()) return world.first;
