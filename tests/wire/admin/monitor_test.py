@@ -179,7 +179,7 @@ def test_every_metric_is_documented():
         broker.client("c").close()
         until(lambda: broker.metric(of("skald_internal_clients_connected")) > 0, "the bridge")
         broker.until_metric(of("skald_client_connects_total"), 1)
-        broker.until_metric(of("skald_queues"), 3)
+        broker.until_metric(of("skald_queues"), 4)  # two are for dead letters
         until(lambda: "skald_stream_messages{" in broker.http("/metrics")[1], "the stream")
         table = reference(broker.http("/metrics")[1])
     path = os.path.join(ROOT, "docs/reference/metrics.md")
