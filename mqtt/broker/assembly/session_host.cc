@@ -45,7 +45,7 @@ void SessionHost::accept_session(Connection& connection, const inbox::SessionSta
     const bool present = state->birth != state->incarnation;
     const session::Stuck stuck =
         loop_.node.shared.stuck_of({std::string(tenant), session.client_id()}, state->birth);
-    session::Resume resume = session::Resume::of(*state, present);
+    session::Resume resume = session::Resume::of(*state, present && !state->is_anew);
     if (stuck.is_suspect()) resume.suspect = stuck.seq;
     // In a cluster, the session's queue may hold more messages than `state` shows. Another node may
     // lead the inbox, and may have queued them without notifying this loop.
@@ -56,6 +56,7 @@ void SessionHost::accept_session(Connection& connection, const inbox::SessionSta
     connection.persistent->birth = state->birth;
     connection.persistent->routed_after = state->routed_after;
     connection.persistent->stuck = stuck;
+    connection.persistent->was_cut_off = state->is_cut_off;
     connection.persistent->subscriptions.insert(state->subscriptions.begin(),
                                                 state->subscriptions.end());
     connection.persistent->positions.insert(state->positions.begin(), state->positions.end());

@@ -42,6 +42,7 @@ struct PersistentSession {
   inbox::Deliver::Leader leader;        // the newest inbox leader that has sent QoS 0
   std::uint64_t retain_number = 0;      // the highest that this connection has been sent
   session::Stuck stuck;                 // the message on which earlier connections got stuck
+  bool was_cut_off = false;             // when this connection began
   bool asks_why_stalled = false;        // the next fetch result goes to StalledClients
   /// Queued subscription changes, by filter. Each filter has only one change in flight, because a
   /// change takes two steps: it updates the inbox and the route. Interleaved changes could leave

@@ -419,6 +419,7 @@ void Attachments::grant(std::uint64_t session, std::optional<inbox::SessionState
   }
   if (const std::string& answer = found->second.result.answer; state && !answer.empty())
     SKALD_ASSERT(inbox::kMarkFormat.read(answer, state->mark.emplace()).ok());
+  if (state) state->is_anew = found->second.result.replaced;
   attaching_.erase(found);
   connection.granted(state ? &*state : nullptr);
   if (evicted && connection.session().state() == Session::State::connected) {

@@ -83,6 +83,8 @@ bool stays_own_group(dispatch::Dispatch& dispatch, const Connection& client,
 /// lose messages. Groups and streams have resumed by themselves, and owe no retained messages.
 void fit_to_session(const Connection& client, std::vector<codec::Subscribe::Entry>& entries) {
   if (!client.persistent) return;
+  // They would make the session go on, although its client has not subscribed again.
+  if (client.persistent->was_cut_off) return entries.clear();
   const auto& stored = client.persistent->subscriptions;
   std::vector<codec::Subscribe::Entry> needed;
   for (codec::Subscribe::Entry& entry : entries) {

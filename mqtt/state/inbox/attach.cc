@@ -161,6 +161,7 @@ void StateMachine::take(Work& work, Session& session, const Attach& attach, bool
   session.drained = false;
   session.will = attach.will ? attach.will->publication : mqtt::PublicationRef();
   session.will_delay_s = attach.will ? attach.will->delay_s : 0;
+  const bool is_anew = session.inbox != nullptr && begin_anew(*session.inbox);
   if (Inbox* const inbox = session.inbox.get()) {
     inbox->quota = &*quotas_.insert(attach.quota).first;
     if (inbox->routed_after == 0) inbox->routed_after = session.incarnation;
@@ -187,6 +188,7 @@ void StateMachine::take(Work& work, Session& session, const Attach& attach, bool
   work.applied.reply.results.push_back({.operation = work.operation,
                                         .result = Result::done,
                                         .session_present = resumes,
+                                        .replaced = is_anew,
                                         .incarnation = session.incarnation,
                                         .birth = session.birth,
                                         .previous = previous,

@@ -2,7 +2,8 @@
 // by default, so they must not stop their publishers for ever.
 //
 // * One that has acknowledged nothing for a day while messages waited is *forgotten*. At its share
-//   it is *cut off*: it loses its subscriptions, and keeps its messages.
+//   it is *cut off*: it loses its subscriptions, and keeps its messages. Unless its client
+//   subscribes again, Session Present 0 tells it so once those are drained.
 // * One that reaches kUsualExpiryS with messages is *overdue*. It ends when those are gone, when it
 //   is cut off, or when its tenant is full.
 //
@@ -30,13 +31,19 @@ std::uint32_t minute_of(const range::ApplyContext& context) {
 
 using State = StateMachine::Backlog::State;
 
+bool is_drained(const Traffic& traffic) {
+  return traffic.messages.empty() && traffic.received.empty() && traffic.accepted.empty();
+}
+
+/// Its end could take the messages of a group with it, or its position in a stream.
+bool reads_elsewhere(const Inbox& inbox) { return inbox.subscriptions.size() > 0; }
+
 State state_of(const Session& session, mqtt::TimeMs now_ms) {
   const Traffic& traffic = session.inbox->traffic();
   const Idleness& idle = session.inbox->idle;
   if (idle.is_cut_off) {
-    const bool is_drained =
-        traffic.messages.empty() && traffic.received.empty() && traffic.accepted.empty();
-    return is_drained ? State::drained : State::cut_off;
+    const bool awaits_client = reads_elsewhere(*session.inbox) && !session.online();
+    return is_drained(traffic) && !awaits_client ? State::drained : State::cut_off;
   }
   if (traffic.messages.empty() || name_of(session.key()).client_id.starts_with(kOwnClientIds))
     return State::wanted;
@@ -126,6 +133,12 @@ bool StateMachine::spare(const Work& work, Session& session) {
   return true;
 }
 
+/// True if the session was cut off and is drained, so that the connection which attaches now gets
+/// Session Present 0.
+bool StateMachine::begin_anew(Inbox& inbox) {
+  return is_drained(inbox.traffic()) && std::exchange(inbox.idle.is_cut_off, false);
+}
+
 /// Groups and streams keep their own messages, so the subscriptions to those stay.
 void StateMachine::run(Work& work, const CutOff& cut_off) {
   const Found found = find(cut_off.name);
@@ -161,6 +174,9 @@ void StateMachine::run(Work& work, const EndIdle& end) {
       lost_.push_back({end.name, kUsualExpiryS, session->inbox->traffic().messages.size()});
   } else if (state_of(*session, work.context.stamp_us / 1000) != State::drained) {
     return;
+  } else if (reads_elsewhere(*session->inbox)) {
+    const Owner owner = *table_.owner_of(*session);
+    return evict(work, *session, {.owner = owner, .to = owner, .intent = next_number(work)});
   }
   discard(work, *session);
 }

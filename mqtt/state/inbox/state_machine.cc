@@ -188,6 +188,7 @@ std::optional<SessionState> StateMachine::session_state(const Name& name) const 
   state.head =
       inbox.traffic().messages.empty() ? inbox.last + 1 : inbox.traffic().messages.begin()->first;
   state.routed_after = inbox.routed_after;
+  state.is_cut_off = inbox.idle.is_cut_off;
   state.last = inbox.last;
   state.sent_up_to = inbox.sent_up_to;
   if (const auto& all = inbox.traffic().positions)

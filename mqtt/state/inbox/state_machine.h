@@ -358,6 +358,7 @@ class StateMachine {
   /// Restarts the day after which a session counts as forgotten. True if its record has changed.
   static bool note_progress(const Work& work, Inbox& inbox);
   bool spare(const Work& work, Session& session);
+  static bool begin_anew(Inbox& inbox);
 
   // message_expiry.cc
   static bool is_hidden(const Session& session, Seq seq, mqtt::TimeMs expiry_ms);

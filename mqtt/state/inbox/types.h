@@ -501,7 +501,8 @@ struct CutOff {
   void fields(auto& f) { f(name); }
 };
 
-/// Ends a session that is cut off and drained, or overdue (Idleness).
+/// Ends a session that is cut off and drained, or overdue (Idleness). A drained one that reads a
+/// group or stream only loses its connection.
 struct EndIdle {
   Name name;
 
@@ -565,7 +566,8 @@ struct OperationResult {
   // For Attach, the Session Present flag. For an Insert with Result::full, true if the session is
   // online.
   bool session_present = false;
-  bool replaced = false;  // Subscribe: the subscription existed
+  // Subscribe: the subscription existed. Attach: see SessionState::is_anew.
+  bool replaced = false;
   // Attach returns the session's incarnation here, even with Result::foreign or Result::late.
   // Subscribe returns the incarnation for the new route. See Unsubscribe and HandOver for their use
   // of this field.
@@ -745,7 +747,10 @@ struct SessionState {
   /// Every connection since this incarnation has detached by itself, which it does only after its
   /// changes of routes. So all later subscriptions have their routes. 0: unknown.
   Incarnation routed_after = 0;
-  std::optional<Mark> mark{};  ///< not encoded: the connection's loop takes it from its Attach
+  bool is_cut_off = false;
+  // Not encoded: the connection's loop takes these from its Attach.
+  std::optional<Mark> mark{};
+  bool is_anew = false;  ///< it was cut off, and only Session Present 0 makes its client subscribe
 
   void fields(auto& f) {
     f(incarnation, birth, subscriptions);
@@ -753,6 +758,7 @@ struct SessionState {
     f(received, head, last, sent_up_to);
     if (f.since(2)) f(positions);
     if (f.since(3)) f(routed_after);
+    if (f.since(5)) f(is_cut_off);
   }
 };
 
