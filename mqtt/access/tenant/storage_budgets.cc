@@ -52,7 +52,7 @@ void add_full(const StorageBudgets::Backlogs& backlogs, std::string_view tenant,
   for (auto at = backlogs.lower_bound({std::string(tenant), {}});
        at != backlogs.end() && at->first.first == tenant; ++at) {
     if (const std::uint64_t percent = room.percent_used_by(at->second); percent >= 100)
-      room.full.push_back({at->first.second, percent});
+      room.full.push_back({at->first.second, percent, at->second});
   }
 }
 

@@ -47,6 +47,7 @@ struct Room {
   struct Full {
     std::string inbox;  ///< the name of a session or group in the inbox ranges
     std::uint64_t percent = 0;
+    Amount cost{};
   };
   /// The backlogs that have reached their share. Only for Place::inboxes.
   std::vector<Full> full{};

@@ -105,7 +105,7 @@ struct BrokerParts {
   MessageSources sources{loop, {&direct, &consumers, &readers, &feeds}};
   Publishes publishes{loop, open, nodes, {&nodes, &inserts, &appends}};
   HeldPublishes held{loop, {stored_limits, inbox, open, appends, publishes}};
-  PublishAdmission admission{loop, {inbox, inserts, appends, held}};
+  PublishAdmission admission{loop, {tenant_limits, inbox, inserts, appends, held}};
   Ingress ingress{loop, {admission, open, held, publishes}};
   ClientPublishes client_publishes{
       loop, {connections, traffic, tenant_limits, direct, open, nodes, publishes, held, ingress}};

@@ -17,6 +17,13 @@ constexpr std::size_t kMostAsked = 256;
 /// refused publish after each CONNECT could otherwise never drain it.
 constexpr std::uint64_t kOwnPercent = 112;
 
+/// True if a backlog of this cost has reached the limit that an operator has set. It drops then,
+/// and need not refuse. `each` is the cost of a message beyond its bytes.
+bool is_at(queue::Share cap, tenant::Amount cost, tenant::Amount each) {
+  const std::uint64_t messages = cost.memory / each.memory;
+  return !cap.exceeds(cost.disk - std::min(cost.disk, messages * each.disk), messages);
+}
+
 }  // namespace
 
 /// Returns the demand of the copies for sessions and queues.
@@ -147,14 +154,17 @@ Verdict PublishAdmission::judge_transit(const Demand& demand) {
 RefusalRef PublishAdmission::refusal_by_backlog(const Publish& publish) const {
   if (!SKALD_GUARD(budget::Guard::kFullSessionRefuses)) return nullptr;
   const mqtt::PublicationView& publication = publish.publication;
-  for (const auto& [inbox, percent] : loop_.accounts.full_backlogs(publication.tenant)) {
+  for (const auto& [inbox, percent, cost] : loop_.accounts.full_backlogs(publication.tenant)) {
     if (queue::is_queue(inbox)) {
       const std::string id = queue::id_of_inbox(inbox);
-      if (std::ranges::contains(queues_, id, &QueueAppends::Pipeline::id))
+      if (std::ranges::contains(queues_, id, &QueueAppends::Pipeline::id) &&
+          !is_at({.bytes = parts_.appends.group_bytes()}, cost, tenant::kQueueMessage))
         return refusal_by_share(queue_holder(id));
     } else if (inboxes_ != nullptr &&
                (percent >= kOwnPercent || inbox != publish.author.client_id) &&
-               loop_.dispatch.would_store(*inboxes_, inbox, publication)) {
+               loop_.dispatch.would_store(*inboxes_, inbox, publication) &&
+               !is_at(cap_of(parts_.limits.of(publication.tenant)), cost,
+                      tenant::kSessionMessage)) {
       return refusal_by_share(session_holder(inbox));
     }
   }

@@ -20,6 +20,7 @@ class PublishAdmission {
  public:
   /// The parts that this class uses; they must outlive it.
   struct Parts {
+    const TenantLimits& limits;
     InboxCalls& inbox;
     InboxInserts& inserts;
     QueueAppends& appends;

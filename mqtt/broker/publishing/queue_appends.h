@@ -80,6 +80,8 @@ class QueueAppends final : public ReceiverKind {
       : loop_(loop), calls_(calls), open_(open), limits_(limits) {}
 
   void set(const config::Options& options) { group_bytes_ = options.mqtt.max_group_bytes; }
+  /// The limit of a shared group.
+  std::uint64_t group_bytes() const;
   /// Returns an empty Append that carries the current limits.
   queue::Append begin(std::uint64_t route) const;
 
@@ -133,7 +135,6 @@ class QueueAppends final : public ReceiverKind {
   };
 
   bool leaves_out(const Publish& publish, const dist::QueueReceiver& queue) const;
-  std::uint64_t group_bytes() const;
   std::uint64_t first_room() const { return queue::paced_bytes(group_bytes()) / 4; }
   std::uint64_t own_part(std::uint64_t room) const;
   void add(Pipeline& pipeline, const Outgoing& outgoing, std::size_t earlier);
