@@ -42,13 +42,16 @@ def test_queues_of_clients_that_are_away_do_not_take_all_memory():
     limit = 16 << 20
     with Seen(env={"node.queue_memory_bytes": limit}) as broker:
         for number in range(3):
-            leaves(broker, f"away{number}", "#")
+            leaves(broker, f"away{number}", "away")
         here = stays(broker, "here").subscribe(("t", 1))
-        sender = broker.client()
+        sender, reasons = broker.client(), set()
         for number in range(1, 2001):  # 60 MB for those that are away
+            sender.send(publish("away", b"x" * 10_000, 1, number))
+            reasons.add(sender.next().reason)
             sender.send(publish("t", b"x" * 10_000, 1, number))
             here.send(puback(here.next().packet_id))
             equal(sender.next().reason, 0, "PUBACK")
+        equal(reasons, {0, 0x97}, "what does not fit is refused")
         until(lambda: broker.metric("skald_queue_memory_bytes") > 0.7 * limit, "the metric")
         held = broker.metric("skald_queue_memory_bytes")
         check(held < 0.8 * limit, f"{held} bytes are held")
