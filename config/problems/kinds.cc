@@ -334,7 +334,8 @@ constexpr KindInfo kKinds[] = {
    "the limit",
    "Publishes, subscriptions or connections are refused.",
    "`skald ctl limits`, `skald ctl queues` and `skald ctl usage` show the limits and their use.",
-   "Raise the limit, or free what it limits; `skald ctl busiest` finds a client that floods."},
+   "If the subject is the share of a session or queue, let its receiver catch up. Otherwise raise the "
+   "limit, or free what it limits; `skald ctl busiest` finds a client that floods."},
   {Kind::publishes_time_out, "publishes_time_out", Severity::error, events(3),
    "what they wait for",
    "Publishes are refused after 5 s, and their clients have to repeat them.",
@@ -370,7 +371,7 @@ constexpr KindInfo kKinds[] = {
   {Kind::backlog_grows, "backlog_grows", Severity::warning, lasting(2),
    "a client id, or a shared group",
    "Its waiting messages take over half of its share. At its share, publishes for it are refused; "
-   "if it has acknowledged nothing for a day, it is cut off instead.",
+   "a client or group that has acknowledged nothing for a day is cut off instead.",
    "`skald ctl client ID` or `skald ctl peek QUEUE` shows its backlog.",
    "Bring it back. Otherwise end it with `skald ctl end ID`, or give it a limit with "
    "`max_queued_bytes` or `max_group_bytes`."},
