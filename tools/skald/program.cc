@@ -143,7 +143,8 @@ bool find_data(std::string& data) {
     if (!loaded) std::fprintf(stderr, "%s\n", loaded.error().message.c_str());
     std::fputs(
         "--data is required, unless SKALD_NODE__DATA_DIR or the file in SKALD_CONFIG names the "
-        "data directory, or the node keeps its data in this working directory\n",
+        "data directory, or the node keeps its data in this working directory. A node with "
+        "data_dir = \"\" has none, and takes commands only by --url\n",
         stderr);
   }
   return !data.empty();
