@@ -154,6 +154,8 @@ Verdict PublishAdmission::judge_transit(const Demand& demand) {
 RefusalRef PublishAdmission::refusal_by_backlog(const Publish& publish) const {
   if (!SKALD_GUARD(budget::Guard::kFullSessionRefuses)) return nullptr;
   const mqtt::PublicationView& publication = publish.publication;
+  // A clear makes room, so no subscriber may stand in its way.
+  if (publish.retains && publication.payload.empty()) return nullptr;
   for (const auto& [inbox, percent, cost] : loop_.accounts.full_backlogs(publication.tenant)) {
     if (queue::is_queue(inbox)) {
       const std::string id = queue::id_of_inbox(inbox);
