@@ -83,7 +83,7 @@ def plain(text, tenant):
     varying = r"\w*_ms|\w*age_s|rewrite_in_s|secret|next|last|port|address|loop|time"
     offsets = r"\w*offset|appended"  # they go on in a stream of the same name (gap 119)
     text = re.sub(rf'"({varying}|{offsets})": ("[^"]*"|\d+)', "", text.replace(tenant, "TENANT"))
-    return re.sub(r"\d{4}-\d\d-\d\d[ T][\d:.]+|auto-[\w-]+", "", text)
+    return re.sub(r"\d{4}-\d\d-\d\d[ T][\d:.]+|auto-[\w-]+|[\da-f]{8}-[\da-f-]{27}", "", text)
 
 
 def differences(site, tokens, requests):
