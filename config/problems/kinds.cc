@@ -334,8 +334,8 @@ constexpr KindInfo kKinds[] = {
    "the limit",
    "Publishes, subscriptions or connections are refused.",
    "`skald ctl limits`, `skald ctl queues` and `skald ctl usage` show the limits and their use.",
-   "If the subject is the share of a session or queue, let its receiver catch up. Otherwise raise the "
-   "limit, or free what it limits; `skald ctl busiest` finds a client that floods."},
+   "If the subject is the share of a session or queue, let its receiver catch up. Otherwise raise "
+   "the limit, or free what it limits; `skald ctl busiest` finds a client that floods."},
   {Kind::publishes_time_out, "publishes_time_out", Severity::error, events(3),
    "what they wait for",
    "Publishes are refused after 5 s, and their clients have to repeat them.",
