@@ -21,7 +21,7 @@ def collector(node):
 
 
 class Device:
-    """Publishes numbered readings with MQTT 5, and remembers those that were acknowledged."""
+    """Publishes numbered readings, and remembers those that were acknowledged."""
 
     def __init__(self, node):
         self.client = node.client()
@@ -29,11 +29,14 @@ class Device:
         self.acknowledged = []
         self.answer = None
 
+    def next_reading(self):
+        self.sent += 1
+        check(len(self.acknowledged) * PAYLOAD < DISK_MB * MB, "more than a disk is acknowledged")
+        return self.sent.to_bytes(4) + os.urandom(PAYLOAD)
+
     def publish(self):
         """Returns True if the reading is acknowledged."""
-        self.sent += 1
-        payload = self.sent.to_bytes(4) + os.urandom(PAYLOAD)
-        self.answer = self.client.ask(publish("readings", payload, 1, 1))
+        self.answer = self.client.ask(publish("readings", self.next_reading(), 1, 1))
         check(self.answer.reason in (0, FULL), f"reason code {self.answer.reason}")
         if self.answer.reason == 0:
             self.acknowledged.append(self.sent)
@@ -46,20 +49,24 @@ class Device:
     def is_refused_by_collector(self):
         """Garbage counts as used until it is compacted, so the tenant may refuse at times, too."""
         while self.publish():
-            check(self.sent * PAYLOAD < DISK_MB * MB, "more than a disk is acknowledged")
+            pass
         return b"the session collector " in self.answer.data
+
+    def publish_until_closed(self, node):
+        """By MQTT 3. Some readings may pass first, because each compaction raises the share."""
+        old = node.client(version=4)
+        while True:
+            old.send(publish("readings", self.next_reading(), 1, 1, 4))
+            if (answer := old.receive()) is None:
+                return
+            equal(answer, puback(1))
+            self.acknowledged.append(self.sent)
 
 
 def is_named(site):
     _, out, _ = run("ctl", "--data", site.disks[0].data, "--json", "problems")
     problems = json.loads(out)["problems"]
     return any(one["kind"] == "backlog_grows" and "collector" in one["subject"] for one in problems)
-
-
-def refuses_mqtt_3(node):
-    old = node.client(version=4)
-    old.send(publish("readings", bytes(PAYLOAD), 1, 1, 4))
-    old.expect_end()
 
 
 def serves_other_topics(node, name):
@@ -90,7 +97,7 @@ def test_a_collector_that_was_away_until_its_share_was_full_gets_everything():
         site.await_rest(0)
         until(device.is_refused_by_collector, "a refusal names the collector", 60)
         for index, node in enumerate(site.nodes):
-            refuses_mqtt_3(node)
+            device.publish_until_closed(node)
             serves_other_topics(node, f"lamp{index}")
 
         returned = collector(site.nodes[2])
