@@ -30,6 +30,7 @@ from tools.testbed import Client, Cluster, Node, WireError, check, equal, until
 from tools.testbed.links import Links
 from tools.testbed.packets import (PINGREQ, PINGRESP, Packet, connect, prop, puback, pubcomp,
                                    publish, pubrec, pubrel, subscribe, unsubscribe)
+from tools.testbed.processes import freeze
 
 EXPIRY = prop(0x11, 3600)
 WORKERS = 40
@@ -75,7 +76,7 @@ class Weather(threading.Thread):
 
     def stand_still(self, pid):
         self.counts["stops"] += 1
-        os.kill(pid, signal.SIGSTOP)
+        freeze(pid)
         try:
             self.over.wait(self.chance.uniform(0.1, 5))
         finally:

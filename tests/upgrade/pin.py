@@ -10,7 +10,6 @@ import contextlib
 import functools
 import json
 import os
-import signal
 import socket
 import subprocess
 import sys
@@ -27,6 +26,7 @@ from tools.testbed import READY, Node, WireError, ask, ctl, equal, manage, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, disconnect, prop, puback, publish, pubrec,
                                    pubrel, suback, subscribe, unsuback, unsubscribe)
 from tools.testbed.packets import user as user_property
+from tools.testbed.processes import freeze
 
 NEVER = 0xFFFFFFFF
 ACCOUNTS = ("alice", "home/alice")  # two tenants that use the same client ids and topics
@@ -269,7 +269,7 @@ def start(cluster, release, spare, tokens):
 def take_over_by_force(cluster):
     """The order to close the old connection stays stored while its node does not answer."""
     Account("busy/bob", cluster.nodes[3]).client("stuck")
-    cluster.nodes[3].process.send_signal(signal.SIGSTOP)
+    freeze(cluster.nodes[3].process.pid)
     Account("busy/bob", cluster.nodes[0]).client("stuck")
 
 
@@ -307,7 +307,7 @@ def fill(cluster, release):
                 break
         if is_cluster:  # a stopping node writes its replicas as they are at that moment
             for node in cluster.nodes[:2]:
-                node.process.send_signal(signal.SIGSTOP)
+                freeze(node.process.pid)
             equal(cluster.nodes.pop(2).stop(READY), 0, "exit code")
         for index in range(len(cluster.nodes)):
             cluster.kill(index)

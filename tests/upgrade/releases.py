@@ -4,6 +4,7 @@ import signal
 
 from tests.upgrade import stored
 from tools.testbed import READY, Node, WireError, ask, check, ctl, equal, until
+from tools.testbed.processes import freeze
 
 OLDEST = 3  # kOldestLevel
 LEVEL = 5  # kLevelNow
@@ -51,7 +52,7 @@ def read_replicas(cluster, programs):
     until(lambda: applied(0) == applied(1) == applied(2), "equal applied indexes", READY)
     # Only one node runs from here on, so nothing more is committed.
     for node in cluster.nodes:
-        node.process.send_signal(signal.SIGSTOP)
+        freeze(node.process.pid)
     for index, node in enumerate(cluster.nodes):
         node.process.send_signal(signal.SIGCONT)
         stop(cluster, index)

@@ -5,6 +5,7 @@
     configured.py  a node with a file that is given as text; endpoint.py is its HTTP port
     cluster.py     several nodes that are one broker
     commands.py    `skald ctl` and other short commands; fork_server.py makes them cheap
+    processes.py   freezes a process
     ports.py       ports that are reserved for them
     links.py       a network between the nodes that can be disturbed; relay.py is one link of it
     network.py     hosts with real TCP over links with delay, loss and a rate; forwarder.py routes

@@ -13,6 +13,7 @@ from tests.wire.admin.neighbours import PRIVATE, state_of
 from tests.wire.admin.served import send
 from tests.wire.harness import OWN, main, slow
 from tools.testbed import check, equal, until, write_file
+from tools.testbed.processes import freeze
 
 
 def others_of(site):
@@ -158,7 +159,7 @@ def test_no_reader_or_tenant_holds_up_the_operator_while_a_node_is_frozen():
     with Site(3) as site, concurrent.futures.ThreadPoolExecutor(32) as pool:
         own = site.add("token", "own", "--role", "operate", "--tenant", "default")
         site.ctl("declare", "jobs", "jobs")
-        os.kill(site.nodes[0].pid, signal.SIGSTOP)
+        freeze(site.nodes[0].pid)
         try:
             flood = [pool.submit(site.api.call, "POST", *one, **more) for one, more in (
                 (("diff", site.tokens["read"]), {"toml": ""}),

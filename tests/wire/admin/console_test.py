@@ -14,6 +14,7 @@ from tests.wire.admin.hostile_peers import careless, unfinished_handshakes
 from tests.wire.harness import OWN, Bystander, folder, main, measured, slow
 from tests.wire.nodes import node
 from tools.testbed import PATIENCE, Node, ask, check, equal, run, until
+from tools.testbed.processes import freeze
 
 
 def console(data, *arguments, fails=False):
@@ -93,7 +94,7 @@ def test_a_console_that_stands_still_costs_nothing():
         bystander = Bystander(broker)
         session = Session(data)
         session.ask("status")
-        session.process.send_signal(signal.SIGSTOP)
+        freeze(session.process.pid)
         for _ in range(5):
             bystander.well()
         check(console(data, "status"), "others can still ask")
@@ -107,7 +108,7 @@ def test_a_node_ends_although_a_console_stands_still():
     with node() as (broker, data):
         session = Session(data)
         session.ask("clients")
-        session.process.send_signal(signal.SIGSTOP)
+        freeze(session.process.pid)
         equal(broker.stop(), 0, "exit code")
         session.process.kill()
         session.process.wait()

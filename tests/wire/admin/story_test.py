@@ -8,6 +8,7 @@ from tests.wire.admin.served import with_client_certificates
 from tests.wire.harness import OWN, folder, main, slow
 from tools.testbed import elapse, equal, until
 from tools.testbed.packets import publish
+from tools.testbed.processes import freeze
 
 
 def wait_for_events(site, count, **name):
@@ -26,7 +27,7 @@ def test_a_story_outlasts_a_pause_of_its_node_but_not_its_tenant():
         name, node = {"tenant": "shop", "id": "meter"}, site.nodes[1]
         client = node.client("meter", **login)
         wait_for_events(site, 1, **name)
-        node.process.send_signal(signal.SIGSTOP)
+        freeze(node.process.pid)
         elapse(5)  # longer than its epoch lasts
         node.process.send_signal(signal.SIGCONT)
         equal(client.next().type, 14, "DISCONNECT")

@@ -12,6 +12,7 @@ from tests.wire.messages import leave
 from tools.testbed import Node, check, elapse, equal, until
 from tools.testbed.packets import (PINGREQ, PINGRESP, block, connect, frame, prop, puback, publish,
                                    pubrec, suback, subscribe, unhex, unsubscribe, user)
+from tools.testbed.processes import freeze
 
 BOTH = brokers(1, 4)
 
@@ -233,7 +234,7 @@ def test_41_the_node_stands_still():
         busy = broker.client("busy", 4, keep_alive=2)
         free = broker.client("free", 4)
         late = broker.socket(4)
-        broker.process.send_signal(signal.SIGSTOP)
+        freeze(broker.process.pid)
         try:
             busy.send(PINGREQ)
             late.send(connect("late", 4))
@@ -254,7 +255,7 @@ def test_a_storm_leaves_unread_only_clients_that_hung_up_after_a_lone_connect():
     """All are in the listener's backlog at once. A will shows that a CONNECT was carried out."""
     with Node(1) as broker:
         reader = broker.subscriber("storm/#")
-        broker.process.send_signal(signal.SIGSTOP)
+        freeze(broker.process.pid)
         try:
             for number in range(400):
                 client = broker.socket(4)

@@ -10,6 +10,7 @@ from tests.wire.harness import OWN, main, measured, memory, slow
 from tests.wire.messages import quiet
 from tools.testbed import check, equal, until
 from tools.testbed.packets import BAD_PASSWORD, NOT_AUTHORIZED, connect, publish
+from tools.testbed.processes import freeze
 
 KEPT_OUT = None  # no CONNACK: the connection is closed after a while
 
@@ -51,7 +52,7 @@ def test_all_clients_of_a_user_come_back_at_once():
 @measured
 def test_clients_that_have_gone_keep_nobody_waiting():
     with Counted("[auth]\nhash_threads = 1\n" + entry("bob")) as broker:
-        broker.process.send_signal(signal.SIGSTOP)  # so all have gone before it reads them
+        freeze(broker.process.pid)  # so all have gone before it reads them
         for number in range(300):
             with socket.socket() as one:
                 one.bind((f"127.2.{number // 10}.1", 0))

@@ -9,6 +9,7 @@ from tests.wire.messages import publish_many
 from tests.wire.setup.site import SetUpSite, table
 from tools.testbed import PATIENCE, check, equal, free_ports, until
 from tools.testbed.packets import QUOTA, publish
+from tools.testbed.processes import freeze
 
 DEAD = "dead:bridge:far"
 
@@ -50,7 +51,7 @@ class Guarded(Mosquitto):
 def test_a_new_bridge_collects_beside_a_broker_that_does_not_answer():
     with folder() as place, Mosquitto(place) as far:
         there = subscriber(far.port, 5, ("t", 1))
-        far.process.send_signal(signal.SIGSTOP)
+        freeze(far.process.pid)
         try:
             near = Near(place, far.port, ["t"])
             reasons = publish_many(near.client(), "t", numbers(50))

@@ -6,6 +6,7 @@ import sys
 from tests.wire.harness import OWN, main, memory
 from tools.testbed import Cluster, check, equal, until
 from tools.testbed.packets import PUBLISH, connect, puback, publish
+from tools.testbed.processes import freeze
 
 
 @OWN
@@ -16,7 +17,7 @@ def test_a_node_that_stood_still_gives_nothing_new_to_a_connection_that_was_take
         stopped, other = cluster.nodes[2], cluster.nodes[0]
         olds = [stopped.subscriber(("news", 1), name=f"moves{n}") for n in range(8)]
         publisher = other.client()
-        os.kill(stopped.pid, signal.SIGSTOP)
+        freeze(stopped.pid)
         try:
             news = [other.socket() for _ in olds]
             for number, client in enumerate(news):

@@ -10,6 +10,7 @@ from tests.wire.messages import leave
 from tools.testbed import PATIENCE, Client, WireError, check, elapse, free_ports
 from tools.testbed.packets import (PINGREQ, PINGRESP, PUBACK, PUBLISH, SESSION_EXPIRY, connect,
                                    disconnect, prop, puback, publish, subscribe)
+from tools.testbed.processes import freeze
 
 KEEPS = prop(SESSION_EXPIRY, 3600)
 
@@ -91,7 +92,7 @@ def pings_without_a_majority(cluster, answer_s=1.5):
                     closed.add(number)
             before = ()
     for node in cluster.nodes[:2]:
-        node.process.send_signal(signal.SIGSTOP)
+        freeze(node.process.pid)
     try:
         ping_for(2)
         ping_for(4, publish("pings", b"", 1, 1))

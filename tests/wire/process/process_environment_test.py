@@ -13,6 +13,7 @@ from tests.wire.harness import OWN, Skip, folder, main, slow
 from tests.wire.nodes import run_config
 from tools.testbed import LONG, Configured, Node, check, equal, free_ports, read_file, run, until
 from tools.testbed.packets import connect, publish, suback, subscribe
+from tools.testbed.processes import freeze
 
 
 # -- start
@@ -127,7 +128,7 @@ def test_new_connections_do_not_flood_the_log():
         # however slowly they were sent.
         clients = [broker.socket() for _ in range(6000)]
         until(lambda: broker.sockets() >= 6000, "all are accepted")
-        broker.process.send_signal(signal.SIGSTOP)
+        freeze(broker.process.pid)
         for client in clients:
             client.send(b"\x10")
         started = time.monotonic()

@@ -10,6 +10,7 @@ from tests.mqtt.connectors.sink.real.targets import PASSWORD, Http, Postgresql
 from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.setup.site import SetUpSite, table
 from tools.testbed import Node, check, ctl, equal, run, until
+from tools.testbed.processes import freeze
 
 SECRET = "hush-hush"
 PATH = f"/{SECRET}"
@@ -174,7 +175,7 @@ def test_a_role_is_not_deleted_if_a_user_gets_it_during_the_trial():
         name = next(one["name"] for one in status["nodes"] if one["id"] not in leaders)
         index = [config.name for config in site.configs].index(name)
         still, asked, data = site.nodes[index], site.nodes[index - 1], site.data(index - 1)
-        still.process.send_signal(signal.SIGSTOP)
+        freeze(still.process.pid)
         try:
             deletion = pool.submit(run, "ctl", "--data", data, "role", "delete", "spare")
             asked.wait_for_log("audit: role-delete")

@@ -6,6 +6,7 @@ from tests.wire.harness import OWN, folder, main, memory, slow
 from tests.wire.setup.site import SetUpSite, table
 from tools.testbed import check, equal, free_ports, until
 from tools.testbed.packets import disconnect, publish
+from tools.testbed.processes import freeze
 from tools.testbed.relay import Relay
 
 
@@ -122,7 +123,7 @@ def test_a_paused_bridge_goes_on_collecting_when_its_session_is_emptied():
 def test_a_bridge_collects_although_the_other_broker_stands_still():
     with folder() as place, Mosquitto(place) as far, SetUpSite(1) as site:
         there = subscriber(far.port, 5, ("#", 1))
-        far.process.send_signal(signal.SIGSTOP)
+        freeze(far.process.pid)
         try:
             check("not connected yet" in add(site, far.port, *topics("a out 1")), "the note")
             send(site.node.client(), "a", 3)

@@ -12,6 +12,7 @@ import tempfile
 from tests.wire.certificates import Authority
 from tests.wire.harness import Skip
 from tools.testbed import ROOT, Server, check, free_ports, until
+from tools.testbed.processes import freeze
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 PASSWORD = "open-sesame"
@@ -49,7 +50,10 @@ class Target:
                                   check=False).stdout.split()
         for pid in (self.server.pid, *map(int, children)):
             with contextlib.suppress(ProcessLookupError):
-                os.kill(pid, number)
+                if number == signal.SIGSTOP:
+                    freeze(pid)
+                else:
+                    os.kill(pid, number)
 
     def kill(self):
         self.signal(signal.SIGKILL)
