@@ -69,6 +69,8 @@ foreach subject, names : wire_tests
 endforeach
 test('wire-huge_message', python, env: python_env, timeout: 120, kwargs: alone,
   args: [files('storage/huge_message_test.py'), skald_program], depends: fork_server)
+test('wire-greatest', python, env: python_env, timeout: 600, kwargs: alone,
+  args: [files('admin/greatest_test.py'), skald_program], depends: fork_server)
 
 test('wire-slow_disk', python, env: python_env,
   args: [files('storage/slow_disk_test.py'), skald_program], depends: [slow_disk, fork_server],

@@ -1,6 +1,7 @@
 """Every operation of the HTTP API, by every kind of token, with each parameter at its greatest
 size, beside a tenant that has many things of each kind. The operations and their bounds come from
-the node's OpenAPI document. bounds_test.py checks the answers; `./dev bench operations` times them.
+the node's OpenAPI document. greatest_test.py checks the answers; `./dev bench operations` times
+them.
 """
 import collections
 import concurrent.futures
