@@ -24,7 +24,7 @@ def others_of(site):
 @slow
 @OWN
 def test_each_parameter_at_its_greatest_size_leaves_all_others_alone():
-    with Shop(int(os.environ.get("SKALD_THINGS", 10_000))) as site:
+    with Shop(int(os.environ.get("SKALD_THINGS", "10000"))) as site:
         before, _ = others_of(site)
         for one in walk(site):
             status, text = site.perform(one)
@@ -40,7 +40,7 @@ def test_each_parameter_at_its_greatest_size_leaves_all_others_alone():
                 check(re.search(f"(at most|integer from [0-9]+ to) {one.beyond}", text) and
                       (status == 413 or one.key in text), what)
         after, exported = others_of(site)
-        for old, new in zip(before, after):
+        for old, new in zip(before, after, strict=True):
             equal([one for one in new if one not in old], [one for one in old if one not in new])
         status, answer = site.api.call("POST", "diff", site.tokens["read"], toml=exported)
         equal((status, answer.get("differences", answer)), (200, []))
