@@ -168,7 +168,8 @@ class Tests:
         if kind == "golden":
             return set(re.findall(r"^case: (.*)$", read(path), re.M))
         # A file that no meson.build names is never run.
-        run = f"'{name}_test'" in read(os.path.join(self.root, "wire", "meson.build"))
+        build = read(os.path.join(self.root, "wire", "meson.build"))
+        run = f"'{name}_test'" in build or f"/{name}_test.py'" in build
         return set(re.findall(r"^def test_(\w+)\(", read(path), re.M)) if run else set()
 
 
