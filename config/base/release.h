@@ -26,6 +26,7 @@ enum class Feature : std::uint8_t {
   bridge_emptied,    ///< `end` empties the session of a bridge, and keeps its subscriptions
   bridge_keeps_qos,  ///< a line of `topics` without a QoS has QoS 2, not 0
   bridge_psk,
+  closed_role,      ///< a record holds the role of users that have none
   closes_for_loss,  ///< a denied MQTT 3 publish, or a clean session's overflow, ends the connection
   file_defaults,    ///< a merge remembers the keys that a file sets to their defaults
   foreign_hashes,   ///< stored users with the password hashes of other programs
@@ -33,6 +34,7 @@ enum class Feature : std::uint8_t {
   journal_surplus,  ///< a tenant's events beyond its allowance displace only its own
   kept_backlogs,    ///< sessions and groups have no default cap, and refuse at their share
   late_disconnect,  ///< a second Detach decides about the will of a drained client
+  owners,           ///< whatever outlives a connection stores its owner
   resend_missed,    ///< a repeated command reaches the clients that were never sent it
   role_limits,
   sliced_end,     ///< Ticks erase the messages of an ended session, if they are many
@@ -41,6 +43,7 @@ enum class Feature : std::uint8_t {
   stream_stamps,  ///< a stream keeps ids, times and publishers; sinks get distinct milliseconds
   tenant_certificates,
   tenant_erasure,
+  token_audience,  ///< a token with an audience is refused unless that is configured
   tombstone_expiry,
   until_end,
   wake_delayed,   ///< queue::Wake
@@ -70,11 +73,14 @@ constexpr FeatureRule rule_of(Feature feature) {
       return {4, "--until-end needs level 4; see `skald ctl level`"};
     case Feature::bridge_emptied:
     case Feature::bridge_keeps_qos:
+    case Feature::closed_role:
     case Feature::closes_for_loss:
     case Feature::kept_backlogs:
+    case Feature::owners:
     case Feature::sliced_end:
     case Feature::stream_pool:
     case Feature::stream_stamps:
+    case Feature::token_audience:
       return {5};
     case Feature::file_defaults:
     case Feature::journal_erasure:
