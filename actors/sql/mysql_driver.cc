@@ -76,6 +76,7 @@ class MysqlDriver final : public Driver {
                                   ? "SET max_statement_time = " + std::to_string(timeout_s)
                                   : "SET max_execution_time = " + std::to_string(timeout_s * 1000);
     mysql_query(link, limit.c_str());
+    mysql_query(link, "SET sql_mode = REPLACE(@@sql_mode, 'PAD_CHAR_TO_FULL_LENGTH', '')");
     return {};
   }
 

@@ -30,6 +30,7 @@ class PostgresqlDriver final : public Driver {
 
  private:
   using Step = PostgresqlLink::Step;
+  static constexpr Oid kPaddedText = 1042;  // char(n), whose padding is no part of its value
 
   bool submit(const std::string& sql, const std::vector<std::string>& values) {
     std::vector<const char*> texts;
@@ -66,7 +67,9 @@ class PostgresqlDriver final : public Driver {
     for (int at = 0; at < PQntuples(result); ++at) {
       SqlRows::Row row(rows.columns.size());
       for (int i = 0; i < PQnfields(result); ++i) {
-        if (PQgetisnull(result, at, i) == 0) row[i] = PQgetvalue(result, at, i);
+        if (PQgetisnull(result, at, i) != 0) continue;
+        std::string& value = row[i].emplace(PQgetvalue(result, at, i));
+        if (PQftype(result, i) == kPaddedText) value.erase(value.find_last_not_of(' ') + 1);
       }
       if (!rows.add(std::move(row))) return false;
     }

@@ -5,7 +5,10 @@
 namespace skald::actors::sql {
 
 auth::LookupResult Connection::read(const auth::Lookup& lookup) {
-  if (database_ != lookup.database) driver_.reset();
+  if (database_ != lookup.database) {
+    driver_.reset();
+    reader_ = {};
+  }
   database_ = lookup.database;
   renew_deadline();
   is_refused_ = false;

@@ -125,7 +125,8 @@ class SqliteDriver final : public Driver {
   }
 
   SqlRows error() const {
-    return {SqlRows::statement, deadline_.left_ms() == 0 ? kTimedOut : sqlite3_errmsg(file_.get())};
+    return {sqlite3_errcode(file_.get()) == SQLITE_ERROR ? SqlRows::invalid : SqlRows::statement,
+            deadline_.left_ms() == 0 ? kTimedOut : sqlite3_errmsg(file_.get())};
   }
 
   const std::string& path_;

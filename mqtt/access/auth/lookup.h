@@ -57,7 +57,10 @@ struct LookupResult {
   Claims claims{.credential = kByDatabase};
   /// Absent if the database has compared the password, or the row has no valid one.
   std::optional<PasswordHash> hash{};
-  std::uint64_t hash_digest = 0;     ///< changes with the stored password; 0 without one
+  std::uint64_t hash_digest = 0;  ///< changes with the stored password; 0 without one
+  /// At a refresh: the row is there, but has another password. If `key` is set, the rights could
+  /// not be read.
+  bool has_new_password = false;
   bool has_valid_rights = true;      ///< if false, the client is refused, and `notes` tell why
   std::vector<std::string> notes{};  ///< for operators: the parts of its rows that are left out
 
@@ -67,7 +70,8 @@ using LookupResultRef = std::shared_ptr<const LookupResult>;
 
 /// The answer of a database to one statement.
 struct SqlRows {
-  enum Error : std::uint8_t { none, values, statement, connection };
+  /// An `invalid` statement fails each time, whereas `statement` may pass.
+  enum Error : std::uint8_t { none, values, invalid, statement, connection };
   using Row = std::vector<std::optional<std::string>>;  ///< as text; absent for NULL
   static constexpr std::size_t kMaxRows = 10'000;
   static constexpr std::size_t kMaxBytes = 4 << 20;
@@ -86,6 +90,8 @@ struct SqlRows {
   /// The value in the column of this name, in either case. Null if there is no such column.
   const std::optional<std::string>* find(const Row& row, std::string_view column) const;
   bool has(std::string_view column) const;
+  /// True for an error that a parameter's value or type may have caused.
+  bool is_unfit() const { return error == values || error == invalid; }
 };
 
 /// Makes the lookups of one connection to a database.
@@ -98,10 +104,12 @@ class DatabaseReader {
   LookupResult read(const Lookup& lookup, Run run);
 
  private:
-  SqlRows find_user(const Lookup& lookup, Run run);
+  SqlRows find_exactly(Lookup lookup, Run run, std::string& user);
+  SqlRows find_user(const Lookup& lookup, Run run, std::string& user);
   bool read_user(const Lookup& lookup, Run run, RowRules& rules, LookupResult& result);
 
   bool returns_name_ = true;  // the last answer to the login query had the column `username`
+  bool adds_name_ = true;     // the database has not refused with_name_column()
 };
 
 }  // namespace skald::auth

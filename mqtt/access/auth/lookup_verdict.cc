@@ -46,8 +46,13 @@ ConnectVerdict verdict_on_lookup(const Directory& directory, const Identity* kno
       return refused("its row has the name of a user of the files, or of a stored user");
     if (known != nullptr && (known->tenant != of_row->tenant || known->user != of_row->user))
       return revoked("the user has changed");
-    if (known != nullptr && lookup.hash_digest != found.hash_digest) {
-      return {ReasonCode::not_authorized, with_lookup(*known, lookup, found.claims.rules),
+    if (known != nullptr && found.has_new_password) {
+      // Rights that cannot be read stay as they were. But sql_rights is not run for a superuser.
+      const std::string_view failed = found.key;
+      if (failed == "sql_rights" && known->given == all_rights())
+        return revoked("the user has changed");
+      return {ReasonCode::not_authorized,
+              with_lookup(*known, lookup, failed.empty() ? found.claims.rules : known->given),
               "the user has changed"};
     }
   }
