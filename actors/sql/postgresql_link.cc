@@ -1,42 +1,78 @@
 #include "actors/sql/postgresql_link.h"
 
+#include <netdb.h>
 #include <poll.h>
 
 #include <algorithm>
+#include <array>
+#include <memory>
+
+#include "config/base/free_by.h"
 
 namespace skald::actors::sql {
 
-/// Returns a list such as "a,b,c", rotated left by `times` entries.
-static std::string rotated(std::string list, std::size_t times) {
-  for (times %= std::ranges::count(list, ',') + 1; times > 0; --times)
-    list = list.substr(list.find(',') + 1) + "," + list.substr(0, list.find(','));
-  return list;
+/// One entry for each address of each host, as the values of `host`, `hostaddr` and `port`.
+using Addresses = std::vector<std::array<std::string, 3>>;
+
+static Addresses addresses_of(const config::Url& url) {
+  Addresses all;
+  std::string_view names = url.parameter("host").value_or("");
+  for (const auto& [host, number] : url.hosts) {
+    const std::string name(names.substr(0, names.find(',')));
+    const std::string port = number == 0 ? "" : std::to_string(number);
+    names.remove_prefix(std::min(name.size() + 1, names.size()));
+    addrinfo hints{};
+    hints.ai_socktype = SOCK_STREAM;
+    addrinfo* found = nullptr;
+    if (getaddrinfo(host.c_str(), nullptr, &hints, &found) != 0) all.push_back({name, "", port});
+    const std::unique_ptr<addrinfo, FreeBy<freeaddrinfo>> owned(found);
+    for (char text[NI_MAXHOST] = ""; found != nullptr; found = found->ai_next) {
+      getnameinfo(found->ai_addr, found->ai_addrlen, text, sizeof text, nullptr, 0, NI_NUMERICHOST);
+      all.push_back({name, text, port});
+    }
+  }
+  return all;
 }
 
 PostgresqlLink::Step PostgresqlLink::open(PostgresqlSettings all, const config::Url& url,
                                           const PostgresqlSettings& own) {
   all.emplace_back("application_name", "skald");
-  // Rotate the list of hosts on each attempt. In non-blocking mode, libpq would wait forever for a
-  // first host that does not respond, and never try the others.
-  thread_local std::size_t tries = 0;
-  for (const auto& [key, value] : url.parameters) {
-    const bool is_list = key == "host" || key == "hostaddr" || key == "port";
-    all.emplace_back(key, is_list ? rotated(value, tries) : value);
-  }
-  ++tries;
+  all.insert(all.end(), url.parameters.begin(), url.parameters.end());
   all.insert(all.end(), own.begin(), own.end());
   all.emplace_back("client_encoding", "UTF8");
+  // In non-blocking mode, libpq ignores `connect_timeout`, and never gets past a silent address.
+  // So after a timeout, and only then, the next try begins at the next address.
+  thread_local std::size_t timeouts = 0;
+  const int timeout_s =
+      std::atoi(std::string(url.parameter("connect_timeout").value_or("")).c_str());
+  for (;; ++timeouts) {
+    const auto addresses = timeouts > 0 ? addresses_of(url) : Addresses{};
+    for (std::size_t part = 0; const char* key : {"host", "hostaddr", "port"}) {
+      std::string& list = all.emplace_back(key, "").second;  // overrides the URL's, unless empty
+      for (std::size_t i = 0; i < addresses.size(); ++i)
+        list += (i > 0 ? "," : "") + addresses[(i + timeouts) % addresses.size()][part];
+      ++part;
+    }
+    const Step step = dial(all, timeout_s > 0 ? Clock::now() + std::chrono::seconds(timeout_s)
+                                              : Clock::time_point::max());
+    if (step == Step::timed_out && may_wait_()) continue;
+    timeouts = step == Step::timed_out ? timeouts + 1 : 0;
+    return step;
+  }
+}
+
+PostgresqlLink::Step PostgresqlLink::dial(const PostgresqlSettings& all, Clock::time_point until) {
   std::vector<const char*> keys(all.size() + 1), values(all.size() + 1);
   for (std::size_t i = 0; i < all.size(); ++i) {
     keys[i] = all[i].first.c_str();
     values[i] = all[i].second.c_str();
   }
   // With 0, libpq does not parse `dbname` as another URL.
-  link_ = PQconnectStartParams(keys.data(), values.data(), 0);
+  PQfinish(std::exchange(link_, PQconnectStartParams(keys.data(), values.data(), 0)));
   PQsetNoticeProcessor(link_, [](void*, const char*) {}, nullptr);
   for (auto step = PGRES_POLLING_WRITING; step != PGRES_POLLING_OK; step = PQconnectPoll(link_)) {
     if (PQstatus(link_) == CONNECTION_BAD) return Step::broken;
-    if (!await(step == PGRES_POLLING_READING ? POLLIN : POLLOUT)) return Step::timed_out;
+    if (!await(step == PGRES_POLLING_READING ? POLLIN : POLLOUT, until)) return Step::timed_out;
   }
   return PQsetnonblocking(link_, 1) == 0 && PQenterPipelineMode(link_) != 0 ? Step::done
                                                                             : Step::broken;
@@ -50,9 +86,9 @@ PostgresqlLink::Step PostgresqlLink::await_result() {
   return Step::done;
 }
 
-bool PostgresqlLink::await(short events) const {
+bool PostgresqlLink::await(short events, Clock::time_point until) const {
   constexpr int kSliceMs = 50;
-  for (pollfd socket{PQsocket(link_), events, 0}; may_wait_();) {
+  for (pollfd socket{PQsocket(link_), events, 0}; may_wait_() && Clock::now() < until;) {
     if (socket.fd < 0 || poll(&socket, 1, kSliceMs) > 0) return true;
   }
   return false;

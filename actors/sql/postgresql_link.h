@@ -5,6 +5,7 @@
 
 #include <libpq-fe.h>
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -36,7 +37,10 @@ class PostgresqlLink {
   PGconn* get() const { return link_; }
 
  private:
-  bool await(short events) const;
+  using Clock = std::chrono::steady_clock;
+
+  Step dial(const PostgresqlSettings& all, Clock::time_point until);
+  bool await(short events, Clock::time_point until = Clock::time_point::max()) const;
 
   const std::function<bool()> may_wait_;
   PGconn* link_ = nullptr;

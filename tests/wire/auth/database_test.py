@@ -5,8 +5,10 @@ import functools
 import hashlib
 import json
 import os
+import select
 import shutil
 import signal
+import socket
 import sqlite3
 import subprocess
 import sys
@@ -19,11 +21,12 @@ from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, Skip, folder, have, main, memory, slow
 from tests.wire.messages import quiet
 from tools.testbed import Configured, Node, ask, check, ctl, equal, run, until, write_file
-from tools.testbed.packets import BAD_PASSWORD, NOT_AUTHORIZED, connect
+from tools.testbed.packets import BAD_PASSWORD, NOT_AUTHORIZED, connect, prop
+from tools.testbed.relay import Relay
 
 SERVER_KINDS = (Postgresql, Mariadb)
 ALL_KINDS = (*SERVER_KINDS, Sqlite)
-NOBODY_LISTENS = 0x10
+NOBODY_LISTENS, BANNED = 0x10, 0x8A
 BOB = ("bob", hashlib.sha256(b"peppersesame").hexdigest(), "pepper")
 # By `pw` of mosquitto-go-auth, for "Tulip-42".
 GO_AUTH = "PBKDF2$sha256$1000$UjHvZH0Jbj6CYvaPaYHDZg==$uav+l+9Mo7AOQ2j2s++6zbUobM/YxcNau25cSKPoHHM="
@@ -86,6 +89,30 @@ def tables_of_emqx(database):
         gets(bob, "down/bob/a")
         database.sql("DELETE FROM mqtt_user WHERE username = 'bob'")
         bob.expect_end(NOT_AUTHORIZED)
+        quiet(root)
+
+
+@on(ALL_KINDS)
+def the_next_user_of_a_name_gets_nothing_of_the_last(database):
+    """tests/scripts/access/owners_in_a_database.txt has the rules."""
+    add_bob(database)
+    insert(database, "mqtt_user", "username, password_hash, salt, is_superuser",
+           ("root", *BOB[1:], True))
+    lasting = {"clean": False, "properties": prop(0x11, 3600)}
+    with Site(recipe("emqx", database, sql_refresh_s=1)) as node:
+        root = node.user("root")
+        subscribes(root, "up/gone", 0)
+        bob = node.user("bob", "dev", will=("up/gone", "x", 0, False, b""), **lasting)
+        bob.subscribe(("down/bob/#", 1))
+        database.sql("DELETE FROM mqtt_user WHERE username = 'bob'")
+        bob.expect_end(NOT_AUTHORIZED)
+        sends(root, "down/bob/a", 0)
+        insert(database, "mqtt_user", "username, password_hash, salt",
+               ("bob", hashlib.sha256(b"saltother").hexdigest(), "salt"))
+        node.refused(NOT_AUTHORIZED, "bob", "other", 5, "dev", **lasting)
+        until(lambda: "owner_changed" in node.problems(), "the problem")
+        ctl(node.data, "user", "disown", "bob", "--yes")
+        quiet(node.user("bob", "dev", password="other", **lasting))
         quiet(root)
 
 
@@ -182,6 +209,72 @@ def odd_names_change_no_query_and_make_no_second_user(database):
             check(not node.logged(r"\[auth\] sql_"), "no query fails")
 
 
+@on(ALL_KINDS)
+def a_query_that_ignores_the_spelling_makes_no_second_user(database):
+    database.sql("CREATE TABLE people (id int, name varchar(20), word varchar(200))")
+    insert(database, "people", "id, name, word", (7, "Bob", GO_AUTH), (8, "Müller", GO_AUTH))
+    number = "id = ${username}" + ("::int" if isinstance(database, Postgresql) else "")
+    accents = {Postgresql: "translate(name, 'ü', 'u') = translate(${username}, 'ü', 'u')",
+               Mariadb: "name = CONVERT(${username} USING utf8mb4) COLLATE utf8mb4_general_ci",
+               Sqlite: "replace(name, 'ü', 'u') = replace(${username}, 'ü', 'u')"}[type(database)]
+    nested = "id IN (SELECT n FROM (SELECT id AS n, name AS m FROM people) p WHERE {})"
+    for condition, name, spellings in (
+            ("lower(name) = lower(${username})", "Bob", ("Bob", "bob", "BOB")),
+            ("trim(${username}) = name", "Bob", ("Bob", "Bob  ")),
+            (number, "7", ("7", "007", "+7")), (accents, "Müller", ("Müller", "Muller")),
+            (nested.format("upper(m) = upper(${username})"), "bob", ("Bob", "bob", "BOB"))):
+        query = f"SELECT word FROM people WHERE {condition} LIMIT 1"
+        with Site(recipe("django", database, sql_login=query)) as node:
+            for one in spellings:
+                node.user(one, password="Tulip-42")
+            equal({one["user"] for one in ask(node.data, "clients")["clients"]}, {name}, query)
+            ctl(node.data, "ban", "user", name)
+            for one in spellings:
+                node.refused(BANNED, one, "Tulip-42")
+
+
+@on(ALL_KINDS)
+def rows_deny_however_names_are_stored(database):
+    # The type of the columns, the user's name, and its spelling in the table of rights.
+    forms = {Postgresql: (("char(16)", "bob", "bob"), ("citext", "müller", "Müller")),
+             Mariadb: (("char(16)", "bob", "bob"), ("varchar(16)", "bob", "BÖB "),
+                       ("varchar(16) CHARACTER SET latin1", "müller", "müller"),
+                       ("varchar(16) CHARACTER SET utf16", "bob", "bob")),
+             Sqlite: (("char(16) COLLATE RTRIM", "bob", "bob   "),
+                      ("text COLLATE NOCASE", "bob", "Bob"))}[type(database)]
+    for column, name, spelling in forms:
+        database.sql("DROP TABLE mqtt_user; DROP TABLE mqtt_acl;"
+                     f"CREATE TABLE mqtt_user (username {column}, password_hash char(80), "
+                     "salt char(8), is_superuser boolean);"
+                     f"CREATE TABLE mqtt_acl (id int, username {column}, permission char(8), "
+                     "action char(9), topic char(30), qos int, retain int)")
+        insert(database, "mqtt_user", "username, password_hash, salt", (name, *BOB[1:]))
+        insert(database, "mqtt_acl", "id, username, permission, action, topic",
+               (1, name, "allow", "all", "secret/%u"), (2, spelling, "deny", "all", "secret/#"))
+        with Site(recipe("emqx", database, sql_role="all")) as node:
+            client = node.user(name)
+            sends(client, "secret/a", NOT_AUTHORIZED)
+            sends(client, "open", NOBODY_LISTENS)
+            if "utf16" not in column:
+                sends(client, f"secret/{name}", NOBODY_LISTENS)
+            equal([one["user"] for one in ask(node.data, "clients")["clients"]], [name], column)
+            node.refused(BAD_PASSWORD, "bob\U0001f511")
+
+
+@OWN
+def test_postgresql_hosts_keep_their_order():
+    database = fresh(Postgresql)
+    add_bob(database)
+    with Relay(database.port) as first, socket.create_server(("127.0.0.1", 0)) as second:
+        hosts = f"{first.port},127.0.0.1:{second.getsockname()[1]}/"
+        with Site(recipe("emqx", database, sql_connections=1, sql_timeout_ms=4000,
+                         sql_url=database.url().replace(f"{database.port}/", hosts))) as node:
+            for _ in range(3):
+                node.user("bob")
+                first.cut()
+        equal(select.select([second], [], [], 0)[0], [], "connections to the second host")
+
+
 @on(SERVER_KINDS)
 def the_database_compares(database):
     compare = {Postgresql: "crypt({}, '$2a$06$QAw5uLyUqHkCF45hzdrQlO')", Mariadb: "PASSWORD({})"}
@@ -191,12 +284,15 @@ def the_database_compares(database):
     rest = (" FROM mqtt_user WHERE username = ${username} AND password_hash = "
             + compare("${password}"))
     with Site(recipe("django", database, sql_login="SELECT username" + rest,
-                     sql_refresh_s=1)) as node:
+                     sql_refresh_s=1, default_role="all") + user("reader")) as node:
         for wrong in ("Sesame", "sesame ", b"sesame\0", b"sesame\xff"):
             node.refused(BAD_PASSWORD, "bob", wrong)
-        bob = node.user("bob")
+        bob = node.user("bob", will=("gone", b"", 0, False, b""))
+        reader = node.user("reader")
+        subscribes(reader, "gone", 0)
         database.sql("UPDATE mqtt_user SET password_hash = " + compare("'other'"))
         bob.expect_end(NOT_AUTHORIZED)
+        gets(reader, "gone")
         node.reload(recipe("django", database, sql_login="SELECT count(*)" + rest))
         check("FAILED  sql_login: it must return" in node.trial("bob"), "a count admits nobody")
         check(not node.logged("sesame"), "no password in the log")

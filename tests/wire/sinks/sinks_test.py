@@ -113,6 +113,7 @@ def test_bare_payloads_are_repeated_after_a_pause():
         check(time.monotonic() - began >= 1, "Retry-After")
     equal([body for _, body in target.requests()], [*payloads, b"last"])
     equal(urllib.parse.unquote(target.requests()[-1][0]["Skald-Topic"]), "in/a b%é")
+    equal(target.requests()[-1][0].get("Skald-Username"), "", "the name of an anonymous client")
 
 
 @OWN
@@ -155,6 +156,9 @@ def test_a_silent_host_is_passed_over():
         url = target.keys["url"].replace("//", f"//127.0.0.1:{silent.getsockname()[1]},")
         with Sinking(target, url=url, timeout_ms=1000) as node:
             node.until(state="running")
+        with Sinking(target, url=url + "?connect_timeout=2", timeout_ms=300_000) as node:
+            send(node, [b"1"])
+            node.until(delivered=1, failures=0)
 
 
 @OWN
