@@ -99,10 +99,10 @@ void check_auth(Loaded& loaded, std::vector<std::string>& errors) {
                                 " can replace the keys; use https://");
     }
   }
-  if (!auth.token_jwks_url.empty() && auth.token_audience.empty()) {
+  if (!auth.token_jwks_url.empty() && auth.token_audience.empty() && !auth.token_any_audience) {
     loaded.warnings.push_back(
         place("token_jwks_url") +
-        ": tokens issued for other services are accepted, too; set token_audience");
+        ": most issuers name an audience, and level 5 refuses such tokens; set token_audience");
   }
   for (const Listener& listener : loaded.options.listeners) {
     const bool any_page = has_websocket(listener.protocol) && listener.origins.empty();

@@ -48,8 +48,9 @@ void take_keys(TokenCheckerState& state, NodeState& node, const KeysFetched& fet
   const std::size_t before = state.keys.size();
   const Status taken = state.keys.fetched(fetched.status, fetched.body, node.clock.now_ms());
   const bool has_failed = std::exchange(state.failing, !taken);
-  if (const auto known = node.issuer_keys.newest(); !known || *known != state.keys.digests())
-    node.issuer_keys.publish(std::make_shared<const auth::KeyDigests>(state.keys.digests()));
+  const auth::KeyDigests* const keys = state.keys.digests();
+  if (const auto known = node.issuer_keys.newest(); !known || !keys || *known != *keys)
+    node.issuer_keys.publish(keys ? std::make_shared<const auth::KeyDigests>(*keys) : nullptr);
   if (!taken) ++node.auth_counters.key_fetch_failures;
   if (!taken && !has_failed) {
     log_warning("[auth] token_jwks_url: cannot fetch keys: {}; the {} known keys stay",

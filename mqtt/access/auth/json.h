@@ -7,7 +7,10 @@
 #include <jansson.h>
 
 #include <memory>
+#include <string>
 #include <string_view>
+
+#include "mqtt/access/auth/base64.h"
 
 namespace skald::auth {
 
@@ -19,6 +22,11 @@ using Json = std::unique_ptr<json_t, JsonFree>;
 /// Parses the text. Returns null unless it is exactly one JSON object or array.
 inline Json parse_json(std::string_view text) {
   return Json(json_loadb(text.data(), text.size(), JSON_REJECT_DUPLICATES, nullptr));
+}
+
+/// The header of a JSON Web Token, *unverified*; null if it is damaged.
+inline Json header_of_token(std::string_view token) {
+  return parse_json(from_base64url(std::string(token.substr(0, token.find('.')))).value_or(""));
 }
 
 /// Returns the named member. Returns null if `object` is not an object, or the member is missing or

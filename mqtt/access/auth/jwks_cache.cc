@@ -7,7 +7,7 @@ namespace skald::auth {
 void JwksCache::set_url(const std::string& url) {
   if (url != url_) {
     keys_ = KeySet();
-    failing_ = false;
+    has_keys_ = failing_ = false;
     failing_ms_ = 0;
   }
   url_ = url;
@@ -48,6 +48,7 @@ Status JwksCache::fetched(long status, std::string_view body, std::uint64_t now_
   if (status != kOk) return Error{"the answer has the status " + std::to_string(status)};
   if (!keys) return Error{"the answer " + keys.error().message};
   keys_ = std::move(*keys);
+  has_keys_ = true;
   return {};
 }
 

@@ -42,12 +42,14 @@ class JwksCache {
   /// The time from the first to the last of the fetches that have failed in a row.
   std::uint64_t failing_ms() const { return failing_ms_; }
   std::size_t size() const { return keys_.size(); }
-  const KeyDigests& digests() const { return keys_.digests(); }
+  /// Null until a set has been fetched from this URL. An issuer may publish an empty one.
+  const KeyDigests* digests() const { return has_keys_ ? &keys_.digests() : nullptr; }
 
  private:
   std::string url_;
   std::optional<std::string> fetching_;  // the URL of the fetch in flight
   KeySet keys_;
+  bool has_keys_ = false;
   bool failing_ = false;
   std::uint64_t fetched_ms_ = 0;  // when the last fetch has ended
   std::uint64_t failing_ms_ = 0;

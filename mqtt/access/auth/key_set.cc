@@ -105,7 +105,9 @@ struct KeySet::Key {
     const int type = r_jwk_key_type(jwk.get(), &bits, kNoRequests);
     Key key;
     const char* use = r_jwk_get_property_str(jwk.get(), "use");
-    if (use != nullptr && std::string_view(use) != "sig") {
+    const json_t* operations = member_of(jwk.get(), "key_ops");  // RFC 7517 4.3
+    if ((use != nullptr && std::string_view(use) != "sig") ||
+        (operations != nullptr && !has_text(operations, "verify"))) {
       key.family = Family::none;
     } else if ((type & (R_KEY_TYPE_SYMMETRIC | R_KEY_TYPE_HMAC)) != 0) {
       key.family = Family::secret;
@@ -224,24 +226,24 @@ Status KeySet::add_secret(std::string_view secret) {
 }
 
 KeySet::Verified KeySet::verify(const std::string& token) const {
+  // No critical extension is supported (RFC 7515 4.1.11). `zip` is only for encrypted tokens, but
+  // the library would inflate the payload, before it has verified anything.
+  const Json header = header_of_token(token);
+  if (json_object_get(header.get(), "crit") != nullptr || member_of(header.get(), "zip") != nullptr)
+    return {ServiceResult::deny, "the token has extensions that are not known"};
   jws_t* made = nullptr;
   if (r_jws_init(&made) != RHN_OK) return {ServiceResult::deny, "out of memory"};
   const Jws jws(made);
   // R_PARSE_NONE ignores keys embedded in the token's header, and rejects unsigned tokens.
-  if (r_jws_advanced_compact_parsen(made, token.data(), token.size(), R_PARSE_NONE, kNoRequests) !=
-      RHN_OK) {
+  if (!header || r_jws_advanced_compact_parsen(made, token.data(), token.size(), R_PARSE_NONE,
+                                               kNoRequests) != RHN_OK) {
     return {ServiceResult::deny, "the token is damaged or not signed"};
   }
   const jwa_alg algorithm = r_jws_get_alg(made);
   if (family_of(algorithm) == Family::none) {
     return {ServiceResult::deny, "the token's algorithm is not accepted"};
   }
-  // Reject tokens with critical extensions, because none is supported (RFC 7515 4.1.11).
-  if (const Json critical(r_jws_get_header_json_t_value(made, "crit")); critical) {
-    return {ServiceResult::deny, "the token has extensions that are not known"};
-  }
-  const char* header_id = r_jws_get_header_str_value(made, "kid");
-  const std::string id = header_id == nullptr ? "" : header_id;
+  const std::string_view id = text_of(member_of(header.get(), "kid"));
   const auto signer = std::ranges::find_if(keys_, [&](const Key& key) {
     return key.fits(algorithm, id) &&
            r_jws_verify_signature(made, key.jwk.get(), kNoRequests) == RHN_OK;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "config/shared_keys.h"
 #include "mqtt/access/auth/mosquitto_files.h"
 #include "mqtt/access/auth/stored_hash.h"
 
@@ -41,13 +42,27 @@ class Loader {
     Result<AccessList> list = parse_acl_file(path, *text);
     if (!list) return lines(list.error().message);
     source.access_list = std::move(*list);
+    rights += "acl" + *text;
+  }
+
+  /// The listener reports the faults of its file.
+  void keys(const config::Listener& listener) {
+    if (listener.user_from != config::UserFrom::psk_identity) return;
+    source.keyed_users = true;
+    const Result<std::string> text = read_(listener.psk_file);
+    if (!text) return;
+    const auto keys = config::SharedKeys::parse(listener.psk_file, *text, listener.psk_format);
+    if (!keys) return;
+    for (const auto& [name, key] : keys->all())
+      source.keys.emplace_back(name, short_digest_of(key));
   }
 
   void tokens(const config::AuthOptions& auth, const config::AdminOptions& admin) {
     if (!auth.token_file.empty() || !auth.token_jwks_url.empty())
-      source.tokens = token_rules("[auth] token_file", auth.token_file,
-                                  {auth.token_issuer, auth.token_audience, auth.token_user,
-                                   auth.token_tenant, !auth.token_jwks_url.empty()});
+      source.tokens =
+          token_rules("[auth] token_file", auth.token_file,
+                      {auth.token_issuer, auth.token_audience, auth.token_user, auth.token_tenant,
+                       !auth.token_jwks_url.empty(), auth.token_any_audience});
     if (!admin.login_issuer.empty())
       source.operator_tokens = token_rules(
           "[admin] login_key_file", admin.login_key_file,
@@ -71,6 +86,7 @@ class Loader {
   const std::string& errors() const { return errors_; }
 
   DirectorySource source;
+  std::string rights;  // see DirectorySource::rights_digest
 
  private:
   static constexpr const char* kBadTenant =
@@ -102,6 +118,7 @@ class Loader {
                     .password = std::move(*password),
                     .rules = std::nullopt};
     if (user.publish || user.subscribe || user.receive) {
+      rights += user.name;
       RuleSet rules;
       rules.publish = rules_of(user.publish, user.place.text, Action::publish);
       rules.subscribe = rules_of(user.subscribe, user.place.text, Action::subscribe);
@@ -112,12 +129,13 @@ class Loader {
     source.accounts.push_back(std::move(account));
   }
 
-  std::vector<Rule> rules_of(const std::optional<std::vector<std::string>>& list,
-                             const std::string& origin, Action action) {
+  RuleList rules_of(const std::optional<std::vector<std::string>>& list, const std::string& origin,
+                    Action action) {
     const std::string place = origin + ": [[user]] " + std::string(name_of(action));
-    std::vector<Rule> rules;
+    RuleList rules;
     if (!list) return rules;
     for (const std::string& text : *list) {
+      rights.append(name_of(action)).append(text);
       Rule rule{.filter = text, .deny = text.starts_with('!'), .origin = origin};
       if (rule.deny) rule.filter.erase(0, 1);
       std::string_view problem = rule_problem(rule.filter, action == Action::subscribe);
@@ -145,8 +163,7 @@ Result<DirectoryRef> load_directory(const config::Options& options, const ReadFi
                listener.user_from != config::UserFrom::fingerprint &&
                listener.user_from != config::UserFrom::psk_identity;
       });
-  loader.source.keyed_users = std::ranges::count(options.listeners, config::UserFrom::psk_identity,
-                                                 &config::Listener::user_from) > 0;
+  for (const config::Listener& listener : options.listeners) loader.keys(listener);
   loader.source.anonymous_listeners = std::any_of(
       options.listeners.begin(), options.listeners.end(),
       [](const auto& listener) { return listener.anonymous != config::Anonymous::standard; });
@@ -165,6 +182,9 @@ Result<DirectoryRef> load_directory(const config::Options& options, const ReadFi
   loader.tokens(options.auth, options.admin);
   loader.database(options.auth);
   if (!loader.errors().empty()) return Error{loader.errors()};
+  loader.source.rights_digest =
+      digest_of(loader.rights + loader.source.default_roles.joined() + options.auth.sql_rights +
+                (options.auth.http_rights_url.empty() ? "" : "service"));
   return Directory::make(std::move(loader.source), before);
 }
 

@@ -28,8 +28,9 @@ TokenRules::TokenRules(KeySet keys, Options options)
       audience_(digest_of_name(options_.audience)) {}
 
 bool TokenRules::looks_like_token(std::string_view password) {
-  // A token's header begins with `{"`, which base64 turns into "eyJ".
-  return password.starts_with("eyJ") && std::count(password.begin(), password.end(), '.') == 2;
+  // Most headers begin with `{"`, which base64 turns into "eyJ". Those count even if damaged.
+  return std::ranges::count(password, '.') == 2 &&
+         (password.starts_with("eyJ") || member_of(header_of_token(password).get(), "alg"));
 }
 
 std::string TokenRules::claims_in(std::string_view token) {
@@ -45,7 +46,7 @@ std::string TokenRules::claimed_tenant(std::string_view token) const {
 LoginAnswer TokenRules::check(const std::string& token, const KeySet& fetched,
                               std::uint64_t now_ms) const {
   KeySet::Verified verified = (keys_.size() > 0 ? keys_ : fetched).verify(token);
-  if (verified.result == ServiceResult::ignore && keys_.size() > 0 && fetched.size() > 0) {
+  if (verified.result != ServiceResult::allow && keys_.size() > 0 && fetched.size() > 0) {
     verified = fetched.verify(token);
   }
   if (verified.result != ServiceResult::allow) return {verified.result, verified.why};
@@ -60,12 +61,17 @@ const char* TokenRules::why_foreign(const TokenOrigin& token) const {
   return nullptr;
 }
 
-const char* TokenRules::why_untrusted(const TokenOrigin& token, const KeyDigests& fetched) const {
+const char* TokenRules::why_untrusted(const TokenOrigin& token,
+                                      const std::optional<KeyDigests>& fetched) const {
   const bool may_be_fetched =
-      options_.fetches_keys && (fetched.empty() || std::ranges::count(fetched, token.key) > 0);
+      options_.fetches_keys && (!fetched || std::ranges::contains(*fetched, token.key));
   return may_be_fetched || std::ranges::count(keys_.digests(), token.key) > 0
              ? why_foreign(token)
              : "the token's key is withdrawn";
+}
+
+bool TokenRules::lacks_audience(const TokenOrigin& token) const {
+  return options_.audience.empty() && !options_.takes_any_audience && !token.audiences.empty();
 }
 
 LoginAnswer TokenRules::read(const KeySet::Verified& verified, std::uint64_t now_ms) const {
@@ -81,7 +87,8 @@ LoginAnswer TokenRules::read(const KeySet::Verified& verified, std::uint64_t now
   const auto origin = std::make_shared<TokenOrigin>(
       TokenOrigin{verified.key, digest_of_name(text_of(claim("iss")))});
   const json_t* const audiences = claim("aud");
-  if (json_is_string(audiences)) origin->audiences.push_back(digest_of_name(text_of(audiences)));
+  // Any other value than a text counts as the empty one, so even an empty list is not absent.
+  if (audiences != nullptr) origin->audiences.push_back(digest_of_name(text_of(audiences)));
   for (std::size_t i = 0; i < json_array_size(audiences); ++i)
     origin->audiences.push_back(digest_of_name(text_of(json_array_get(audiences, i))));
   if (const char* why = why_foreign(*origin)) return refused(why);

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -19,10 +20,11 @@ class TokenRules {
  public:
   struct Options {
     std::string issuer{};    // the issuer (`iss`) that tokens must name; empty: not checked
-    std::string audience{};  // the audience (`aud`) that tokens must name; empty: not checked
+    std::string audience{};  // the audience (`aud`) that tokens must name; see lacks_audience()
     std::string user_claim = "sub";
     std::string tenant_claim = "tenant";
     bool fetches_keys = false;  // further keys come from a URL
+    bool takes_any_audience = false;
   };
 
   /// `keys` come from `auth.token_file`, and may be empty.
@@ -37,9 +39,13 @@ class TokenRules {
   /// Verifies the token and reads its claims. The result is `ignore` if the token's key is neither
   /// among the configured keys nor among `fetched`. `now_ms` is wall-clock time.
   LoginAnswer check(const std::string& token, const KeySet& fetched, std::uint64_t now_ms) const;
-  /// Why a token that was valid is so no longer: a literal, or null. `fetched` is empty if those
+  /// Why a token that was valid is so no longer: a literal, or null. `fetched` is absent if those
   /// keys are not known, and then no key counts as withdrawn. Any thread may call it.
-  const char* why_untrusted(const TokenOrigin& token, const KeyDigests& fetched) const;
+  const char* why_untrusted(const TokenOrigin& token,
+                            const std::optional<KeyDigests>& fetched) const;
+  /// True if the token names an audience, but none is configured. check() lets that pass, because
+  /// the refusal (RFC 7519 4.1.3) needs Feature::token_audience. Any thread may call it.
+  bool lacks_audience(const TokenOrigin& token) const;
 
  private:
   const char* why_foreign(const TokenOrigin& token) const;

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "config/base/release.h"
 #include "mqtt/access/auth/bans.h"
 #include "mqtt/access/auth/scram.h"
 #include "mqtt/broker/connections/connection.h"
@@ -49,6 +50,7 @@ void Connection::on_connect() {
 }
 
 void Connection::log_in() {
+  generation = 0;  // that of an earlier try
   if (peer_.own) return on_verdict({.reason = codec::ReasonCode::success, .identity = peer_.own});
   auth::Origin origin{.address = {}, .anonymous = peer_.anonymous, .tenant = peer_.only_tenant()};
   transport_.introduce(peer_, origin.certified_user);
@@ -92,6 +94,19 @@ bool Connection::close_if_barred() {
   }
   const char* why = transport_.why_untrusted();
   if (why == nullptr && who) why = loop().authority.why_barred(*who, client_id(), peer_);
+  if (why == nullptr && who && who->token && users.tokens() &&
+      users.tokens()->lacks_audience(*who->token)) {
+    if (allows(users.records()->level, Feature::token_audience)) {
+      why = "the token names an audience, but [auth] token_audience is not set";
+    } else {  // for the plan of the raise
+      loop().rights.denials().add(*who, client_id(), auth::Action::receive, "", 0, now_ms, [] {
+        return std::string("from level 5 on, its token needs [auth] token_audience");
+      });
+    }
+  }
+  if (why == nullptr && generation != 0 &&
+      loop().owners.standing(owner(), {}) == auth::Owners::Standing::ended)
+    why = "the user is deleted";
   if (why == nullptr && has_lost_tenant) why = "the tenant is deleted";
   if (why != nullptr) {
     close(codec::ReasonCode::not_authorized, End::not_authorized, why);
@@ -136,8 +151,8 @@ void Connection::on_verdict(const auth::ConnectVerdict& verdict) {
     question_ = loop().authority.look_up(verdict.identity, client_id(), peer_, go_on);
     return;
   }
-  access_.identity = auth::with_listener_role(verdict.identity, peer_.default_role());
-  access_.rights = nullptr;  // drop the rights of an earlier try
+  connections().set_identity(*this,
+                             auth::with_listener_role(verdict.identity, peer_.default_role()));
   expires_ms_ = verdict.lasts_ms != 0 ? loop().now_ms + verdict.lasts_ms : kNever;
   if (close_if_barred()) return;
   if (expires_ms_ <= loop().now_ms)
@@ -146,6 +161,11 @@ void Connection::on_verdict(const auth::ConnectVerdict& verdict) {
   if (loop().authority.must_end_old_credential(*identity()))
     return refuse(codec::ReasonCode::server_unavailable, End::server_busy,
                   "the end of the user's old credential is not stored yet");
+  const std::optional<auth::Generation> admitted = loop().owners.admit(*identity());
+  if (!admitted)
+    return refuse(codec::ReasonCode::server_unavailable, End::server_busy,
+                  "the name has another owner in the cluster's records");
+  generation = *admitted;
   if (!take_mount_point()) return;
   if (const codec::ReasonCode reason = host_.enter_tenant(*this); codec::is_error(reason)) {
     refuse(reason, end_of(reason), "a limit of the tenant");

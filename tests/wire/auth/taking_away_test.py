@@ -123,12 +123,13 @@ def test_keys_issuer_and_audience_of_tokens():
     other = "another secret of more than 32 bytes"
     both = '{"keys": [%s]}' % ",".join(f'{{"kty": "oct", "k": "{encode(one.encode())}"}}'
                                        for one in (other, SECRET))
-    with Issued() as node:
+    lenient = "token_any_audience = true\n"
+    with Issued(lenient) as node:
         def bearer(secret, issuer, audience):
             return node.user("", password=token(secret, sub="bob", iss=issuer, aud=audience))
 
         of_old_key = bearer(SECRET, "us", "mqtt")
-        node.reload("", secret=both)
+        node.reload(lenient, secret=both)
         quiet(of_old_key)  # the same key in another format
         foreign, for_web = bearer(other, "them", "mqtt"), bearer(other, "us", "web")
         stays = bearer(other, "us", ["web", "mqtt"])
@@ -136,7 +137,7 @@ def test_keys_issuer_and_audience_of_tokens():
         for config, goes in (("", of_old_key), (issuer, foreign),
                              (issuer + 'token_audience = "mqtt"\n', for_web)):
             quiet(goes)
-            node.reload(config, secret=other)
+            node.reload(lenient + config, secret=other)
             goes.expect_end(NOT_AUTHORIZED)
         quiet(stays)
 
@@ -150,15 +151,14 @@ def test_the_issuer_withdraws_a_key_and_its_silence_closes_nobody():
         config = f'[auth]\ntoken_jwks_url = "{issuer.url}/keys"\n'
         with Guarded(config) as node:
             goes, stays = (node.user("", password=key.token()) for key in (one, two))
-            for answer, line in ((503, "cannot fetch keys"), ({"keys": []}, ": 0 usable keys")):
-                issuer.answers["/keys"] = lambda _, answer=answer: answer
-                node.reload(config)
-                until(lambda line=line: node.logged(line), line)
-                quiet(goes)
-            issuer.answers["/keys"] = lambda _: {"keys": [two.jwk]}
+            issuer.answers["/keys"] = lambda _: 503
             node.reload(config)
-            goes.expect_end(NOT_AUTHORIZED)
-            quiet(stays)
+            until(lambda: node.logged("cannot fetch keys"), "the failure")
+            for keys, client in (([two.jwk], goes), ([], stays)):
+                quiet(client)
+                issuer.answers["/keys"] = lambda _, keys=keys: {"keys": keys}
+                node.reload(config)
+                client.expect_end(NOT_AUTHORIZED)
 
 
 @OWN

@@ -1,4 +1,5 @@
 """Logins with JSON Web Tokens: who gets in, for how long, and what they may do."""
+import json
 import time
 
 from tests.wire.auth.guarded import Guarded, sends, subscribes, user
@@ -6,7 +7,7 @@ from tests.wire.auth.service import Service
 from tests.wire.auth.tokens import Issued, RsaKey, token
 from tests.wire.harness import OWN, folder, main, slow
 from tests.wire.messages import quiet
-from tools.testbed import check, equal, until
+from tools.testbed import check, ctl, equal, until
 from tools.testbed.packets import BAD_PASSWORD, NOT_AUTHORIZED
 
 MAXIMUM_CONNECT_TIME = 0xA0
@@ -47,6 +48,61 @@ def test_tokens_that_are_refused():
             broker.wait_for_log(why)
         broker.refused(BAD_PASSWORD, "bob", "no token", 5, "bad")
         broker.refused(NOT_AUTHORIZED, None, "", 5, "anonymous")
+
+
+@OWN
+def test_a_token_with_an_audience_needs_that_audience():
+    with Issued() as broker:
+        for audience in ("wiki", ["wiki", "mail"], [], "", None, 7):
+            broker.refused(NOT_AUTHORIZED, "", token(sub="bob", aud=audience))
+        broker.wait_for_log("names an audience, but .auth. token_audience is not set")
+        broker.reload("token_any_audience = true\n")
+        before = broker.user("", password=token(sub="bob", aud="wiki"))
+        broker.reload("")
+        before.expect_end(NOT_AUTHORIZED)
+
+
+@OWN
+def test_the_raise_to_level_5_names_the_clients_with_an_audience():
+    class Stored(Issued):
+        has_data = True
+
+    with Stored("[node]\nfounding_level = 4\n") as broker:
+        goes = broker.user("", "goes", password=token(sub="bob", aud="wiki"))
+        stays = broker.user("", "stays", password=token(sub="bob"))
+        plan = ctl(broker.data, "level", "5", "--dry-run")
+        check('"goes"' in plan and '"stays"' not in plan, plan)
+        quiet(goes)
+        ctl(broker.data, "level", "5", "--yes")
+        goes.expect_end(NOT_AUTHORIZED)
+        quiet(stays)
+
+
+@OWN
+def test_headers_of_tokens():
+    with Issued() as broker:
+        for header in ('{ "alg": "HS256" }', '{\n  "alg": "HS256"\n}', '\r\n\t{"alg":"HS256"}'):
+            quiet(broker.user("", password=token(header=header, sub="bob")))
+        for more in ('"crit": []', '"crit": null', '"zip": "DEF"', '"alg": "HS256"'):
+            broker.refused(NOT_AUTHORIZED, "",
+                           token(header=f'{{"alg": "HS256", {more}}}', sub="bob"))
+        broker.refused(BAD_PASSWORD, "bob", "ewok.from.endor")
+
+
+@slow
+@OWN
+def test_keys_for_other_operations_and_with_the_same_id():
+    with folder() as place, Service(None) as issuer:
+        own, fetched, other = (RsaKey(place, name) for name in ("own", "fetched", "other"))
+        issuer.answers["/keys"] = lambda _: {"keys": [
+            other.jwk | {"kid": "own", "key_ops": ["encrypt"]},
+            fetched.jwk | {"kid": "own", "key_ops": ["verify"]}]}
+        config = f'token_jwks_url = "{issuer.url}/keys"\n'
+        with Issued(config, secret=json.dumps(own.jwk)) as broker:
+            broker.wait_for_log(r": \d usable keys")
+            for key in (own, fetched):
+                quiet(broker.user("", password=key.token(kid="own")))
+            broker.refused(NOT_AUTHORIZED, "", other.token(kid="own"))
 
 
 @OWN

@@ -17,8 +17,8 @@ def encode(data):
     return base64.urlsafe_b64encode(data).rstrip(b"=").decode()
 
 
-def token(secret=SECRET, algorithm="HS256", **claims):
-    head = encode(json.dumps({"alg": algorithm, "typ": "JWT"}).encode())
+def token(secret=SECRET, algorithm="HS256", header=None, **claims):
+    head = encode((header or json.dumps({"alg": algorithm, "typ": "JWT"})).encode())
     text = head + "." + encode(json.dumps(claims).encode())
     if algorithm == "none":
         return text + "."
