@@ -10,7 +10,7 @@ namespace {
 void examine_stored(const Directory& directory, const codec::Connect& connect, Admission& result) {
   Result<Identity> identity = make_identity(claims_of_login(*connect.user_name));
   if (!identity) return;
-  const std::optional<StoredUser> user = directory.stored_user(identity->tenant, identity->user);
+  const std::optional<StoredUser> user = directory.resolve(identity->tenant, identity->user).stored;
   if (!user) return;
   Credential credential = user->credential();
   if (user->old_until_ms != 0 && !credential.has_secret(*connect.password) &&
@@ -31,10 +31,18 @@ bool is_for_database(const Directory& directory, const codec::Connect& connect) 
   if (!directory.has_database_logins() || connect.password.value_or("").empty()) return false;
   if (!connect.user_name) return !directory.database()->login.has(config::Query::username);
   if (const Account* account = directory.by_login(*connect.user_name))
-    return !directory.hides_row(account->identity->tenant, account->identity->user);
+    return !directory.resolve(account->identity->tenant, account->identity->user).hides_row;
   const Claims named = claims_of_login(*connect.user_name);
-  return !directory.hides_row(named.tenant.value_or(std::string(kDefaultTenant)), named.user);
+  return !directory.resolve(named.tenant.value_or(std::string(kDefaultTenant)), named.user)
+              .hides_row;
 }
+
+bool brings_access_token(const Directory& directory, const codec::Connect& connect) {
+  return connect.user_name && connect.password.value_or("").empty() &&
+         directory.by_fingerprint(fingerprint_of_access_token(*connect.user_name));
+}
+constexpr const char* kWrongListener =
+    "its user name is an access token, but the listener lacks access_tokens = true";
 
 }  // namespace
 
@@ -71,6 +79,8 @@ Admission examine(const Directory& directory, const codec::Connect& connect, con
     result.outcome = Admission::Outcome::check_token;
     return result;
   }
+  if (brings_access_token(directory, connect))
+    return {.reason = codec::ReasonCode::bad_user_name_or_password, .why = kWrongListener};
   if (directory.has_login_service() && !asked) {
     result.outcome = Admission::Outcome::ask_service;
     return result;

@@ -18,8 +18,8 @@ struct Admission {
 
   Outcome outcome = Outcome::refuse;
   codec::ReasonCode reason = codec::ReasonCode::not_authorized;  // set for Outcome::refuse
-  IdentityRef identity;  // used for Outcome::admit, and after a successful password check
-  std::optional<PasswordHash> password;  // for Outcome::verify: the hash to check against
+  IdentityRef identity{};  // used for Outcome::admit, and after a successful password check
+  std::optional<PasswordHash> password{};  // for Outcome::verify: the hash to check against
   // For Outcome::verify: the user exists. If false, `password` is a decoy, and the login fails even
   // if it matches.
   bool known = false;
@@ -31,6 +31,7 @@ struct Admission {
 /// * A certificate or an access token names the user, or the listener admits everybody: no password
 ///   is checked.
 /// * Tokens are configured and the password looks like one: the token is checked.
+/// * The name is an access token, at a listener that takes none: the client is refused.
 /// * An HTTP login service is configured: it is asked. If it leaves the decision to Skald, call
 ///   this again with `asked` set.
 /// * A database has logins, and no file or stored user has a password for the name: it is asked.

@@ -6,6 +6,7 @@
 #include "config/base/utf8.h"
 #include "config/keys.h"
 #include "config/problems/symptoms.h"
+#include "mqtt/access/auth/login_dialect.h"
 
 namespace skald::auth {
 
@@ -33,9 +34,12 @@ std::vector<Notice> DatabaseWatch::take(const LookupResult& found, std::uint64_t
     trouble_.clear();
     lines.push_back({Notice::Level::info, "[auth] the database works again"});
   }
+  const bool may_be_secret =
+      std::string_view(found.key) == "sql_login" && found.claims.user.size() >= kLeastAccessToken;
   if (found.outcome == LookupResult::rejected && !found.claims.user.empty())
-    warn(note_line_ms_,
-         "the user " + problem::shown(found.claims.user) + ": " + found.key + ": " + found.why);
+    warn(note_line_ms_, "the user " +
+                            problem::shown(may_be_secret ? kHiddenName : found.claims.user) + ": " +
+                            found.key + ": " + found.why);
   if (!found.notes.empty())
     warn(note_line_ms_, "the user " + problem::shown(found.claims.user) + ": " + found.notes[0]);
   probe_ms_ = now_ms + (trouble_.empty() ? kProbeMs : kProbeInTroubleMs);

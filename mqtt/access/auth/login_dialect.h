@@ -5,6 +5,13 @@
 
 namespace skald::auth {
 
+class Directory;
+
+/// Stands in logs and reports for a name or client id that may be a secret.
+inline constexpr const char* kHiddenName = "<hidden>";
+/// A shorter access token could be guessed: it has no slow hash, and no name to limit failures by.
+inline constexpr std::size_t kLeastAccessToken = 16;
+
 struct LoginDialect {
   bool cuts_user_names : 1 = false;
   bool has_access_tokens : 1 = false;
@@ -16,9 +23,11 @@ struct LoginDialect {
             listener.user_from == config::UserFrom::fingerprint,
             listener.user_from == config::UserFrom::psk_identity};
   }
-  /// Prepares both for examine(); it may be repeated. The user name then is one that logs may show:
-  /// never an access token, and the fingerprint of a certificate.
+  /// Prepares both for examine(); it may be repeated. An access token becomes the password, and
+  /// the fingerprint of a certificate becomes the user name.
   void translate(codec::Connect& connect, Origin& origin) const;
+  /// Prepares a refused CONNECT for logs and reports, whatever it was refused for.
+  void hide_secrets(codec::Connect& connect, const Directory& users, bool has_logged_in) const;
 };
 
 }  // namespace skald::auth

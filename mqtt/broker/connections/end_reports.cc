@@ -73,7 +73,8 @@ void note_refusal(const Connection& client, LoopState& loop) {
     return symptoms.add(problem::Kind::logins_refused, who ? who->tenant : "", why, detail);
   // The authority has counted the logins that it has refused itself.
   if (who != nullptr && end == End::not_authorized) ++loop.ready.failed_logins;
-  const bool is_locked_out = who != nullptr && end != End::server_busy && users.is_enabled(*who) &&
+  const bool is_locked_out = who != nullptr && end != End::server_busy &&
+                             !users.resolve(who->tenant, who->user).is_disabled &&
                              !auth::is_client_banned(*users.records(), who->tenant, who->user,
                                                      connect->client_id, loop.now_ms);
   symptoms.add(is_locked_out ? problem::Kind::clients_locked_out : problem::Kind::logins_refused,
@@ -129,13 +130,20 @@ void trace_end(Connection& client, const auth::Directory& users) {
 }  // namespace
 
 void EndReports::report(Connection& connection) {
-  const Session& session = connection.session();
+  Session& session = connection.session();
+  std::optional<std::string> refused_id;  // the rest of the connection's end still needs it
+  if (session.refused() != nullptr) {
+    refused_id = session.refused()->client_id;
+    connection.peer().dialect.hide_secrets(session.connect_packet(), loop_.authority.directory(),
+                                           connection.identity() != nullptr);
+  }
   loop_.node.client_log.ended(loop_.now_ms, connection);
   remember(connection);
   // A node that sends all clients elsewhere has a problem of its own.
   if (!drain_.is_on() && lease_.may_act())
     session.tenant().empty() ? note_refusal(connection, loop_) : note_end(connection, loop_);
   if (session.is_traced()) trace_end(connection, loop_.authority.directory());
+  if (refused_id) session.connect_packet().client_id = *refused_id;
 }
 
 void EndReports::remember(const Connection& connection) {

@@ -8,9 +8,10 @@ from tests.wire.auth.guarded import Guarded
 from tests.wire.auth.service import Service
 from tests.wire.auth.stored_users import (COMMON_NAME, add, import_users, node_with, pem_of, reason,
                                           tls_listener)
+from tests.wire.auth.tokens import token
 from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, folder, main, memory, slow
-from tools.testbed import READY, Cluster, WireError, ask, check, ctl, equal, until
+from tools.testbed import READY, Cluster, Configured, WireError, ask, check, ctl, equal, run, until
 from tools.testbed.packets import BAD_PASSWORD, NOT_AUTHORIZED, connect
 
 
@@ -111,6 +112,37 @@ def test_no_access_token_is_logged():
             equal(reason(node, given, client="v"), NOT_AUTHORIZED)
             check(given not in ctl(node.data, "client", "v"), "its story")
         check(not node.logged(f"{given}|{made}|{secret}"), "no token is logged")
+
+
+@OWN
+def test_a_secret_in_the_wrong_place_is_told_to_nobody():
+    imported = {name: f"TOKEN_of_the_{name}_user" for name in ("valid", "disabled", "deleted")}
+    with Service(lambda _: {"result": "ignore"}) as service, folder() as place, Configured(
+            f'[node]\ndata_dir = "{place}/data"\n[[listener]]\nport = 0\n'
+            + service.config("max_failures_user = 0\n"), place=place) as node:
+        import_users(node.data, [{"name": name, "access_token": one}
+                                 for name, one in imported.items()])
+        ctl(node.data, "user", "disable", "disabled")
+        ctl(node.data, "user", "delete", "deleted", "--yes")
+        own, signed = add(node.data, "bob"), token(sub="bob")
+        of_api = add(node.data, "t", "--role", "read", noun="token")
+        known = [imported["valid"], imported["disabled"]]
+        for one in known:
+            equal(reason(node, one), BAD_PASSWORD)
+        equal(service.questions, [], "questions")
+        node.wait_for_log("the listener lacks access_tokens")
+        secrets = [*imported.values(), own, signed, of_api]
+        logins = [(one, None, client) for one in secrets for client in ("device", one)]
+        logins += [(one, "bob", "device") for one in (*known, own, signed, of_api)]
+        logins += [("bob", "wrong", one) for one in (*known, own, signed, of_api)]
+        logins += [("ann", imported["deleted"], imported["deleted"]),
+                   ("ann@a-long-name.example.org", "wrong", "0123456789abcdef0123456789abcdef")]
+        for login in logins:
+            equal(reason(node, *login), BAD_PASSWORD, login)
+        node.wait_for_log("Client 0123456789abcdef0123456789abcdef .* u'ann@a-long-name")
+        told = "".join(run("ctl", "--data", node.data, "--json", *words)[1] for words in (
+            ("client", "device"), ("client", "<hidden>"), ("problems",), ("journal",)))
+    equal([one for one in secrets if one in told + "".join(node.log)], [], "told")
 
 
 @OWN
