@@ -38,16 +38,21 @@ constexpr std::string_view kBcryptSha256 = "bcrypt_sha256$";
 constexpr std::string_view kCryptDigits =
     "./0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 
-/// Parses three parameters such as "m=19456,t=2,p=1". All are 0 if one is wrong.
-std::array<std::uint32_t, 3> parameters_in(std::string_view text,
-                                           const std::array<std::string_view, 3>& names) {
+/// Parses three parameters such as "m=19456,t=2,p=1", in any order. All are 0 if one is out of
+/// range.
+Result<std::array<std::uint32_t, 3>> parameters_in(std::string_view text,
+                                                   const std::array<std::string_view, 3>& names) {
   const std::vector<std::string_view> parts = split(text, ',');
   std::array<std::uint32_t, 3> values{};
   for (std::size_t i = 0; i < names.size(); ++i) {
-    if (parts.size() != names.size() || !parts[i].starts_with(names[i])) return {};
-    values[i] = number(parts[i].substr(names[i].size()), kMaxMemoryKib).value_or(0);
-    if (values[i] == 0) return {};
+    const auto part =
+        std::ranges::find_if(parts, [&](auto one) { return one.starts_with(names[i]); });
+    if (parts.size() != names.size() || part == parts.end())
+      return Error{
+          "password hash: its costs must be m, t and p for Argon2, and ln, r and p for scrypt"};
+    values[i] = number(part->substr(names[i].size()), kMaxMemoryKib).value_or(0);
   }
+  if (std::ranges::contains(values, 0U)) values = {};
   return values;
 }
 
@@ -184,7 +189,9 @@ Result<PasswordHash> PasswordHash::parse_scrypt(std::string_view text) {
   const auto hash = from_base64(parts.back());
   if (parts.size() != 5 || !salt || !hash || hash->size() < 16)
     return Error{"password hash: salt or hash is incomplete or not base64"};
-  const auto [log2_n, r, p] = parameters_in(parts[2], {"ln=", "r=", "p="});
+  const auto costs = parameters_in(parts[2], {"ln=", "r=", "p="});
+  if (!costs) return costs.error();
+  const auto [log2_n, r, p] = *costs;
   PasswordHash read;
   read.kind_ = Kind::scrypt;
   read.scrypt_ = {log2_n, r, p};
@@ -265,7 +272,9 @@ Result<PasswordHash> PasswordHash::parse_own(std::string_view text) {
   const bool is_argon2 = parts[1] == "argon2id" || parts[1] == "argon2i";
   if (is_argon2 && parts.size() == 6) {
     if (parts[2] != "v=19") return Error{"password hash: Argon2 must have version 19"};
-    const auto [memory_kib, passes, lanes] = parameters_in(parts[3], {"m=", "t=", "p="});
+    const auto costs = parameters_in(parts[3], {"m=", "t=", "p="});
+    if (!costs) return costs.error();
+    const auto [memory_kib, passes, lanes] = *costs;
     read.kind_ = parts[1] == "argon2id" ? Kind::argon2id : Kind::argon2i;
     read.cost_ = {memory_kib, passes, lanes};
     if (const Status bounded = check_cost(read.cost_); !bounded) return bounded.error();
