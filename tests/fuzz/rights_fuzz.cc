@@ -92,8 +92,8 @@ struct Verdict {
 
 bool is_wild(std::string_view name) { return name.find_first_of("+#") != std::string_view::npos; }
 
-void judge(const std::vector<Rule>& rules, Dialect dialect, std::string_view topic,
-           const Names& names, Verdict& verdict) {
+void judge(const RuleList& rules, Dialect dialect, std::string_view topic, const Names& names,
+           Verdict& verdict) {
   for (const Rule& rule : rules) {
     if (topic::is_shared(rule.filter)) continue;  // a group rule is not about topics
     const bool names_user = rule.filter.contains("%u") || rule.filter.contains("${username}");
@@ -130,7 +130,7 @@ class Requester {
   }
 
  private:
-  Verdict verdict(std::vector<Rule> RuleSet::* list, std::string_view topic) const {
+  Verdict verdict(RuleList RuleSet::* list, std::string_view topic) const {
     Verdict verdict;
     for (const RuleSet* set : rules_) {
       if (verdict.is_decided()) break;

@@ -3,55 +3,30 @@
 #include <absl/hash/hash.h>
 
 #include <algorithm>
-#include <bit>
 #include <utility>
 
 #include "mqtt/protocol/topic/streams.h"
 
 namespace skald::auth {
 
-void Authorizer::set_directory(DirectoryRef directory) {
+void Authorizer::set_directory(DirectoryRef directory, bool keeps_rights) {
   directory_ = std::move(directory);
-  version_ = directory_ ? directory_->version() : 0;
-  by_user_.clear();
-  by_rows_ = {};
-  verdicts_.clear();
+  if (!keeps_rights) ++version_;
 }
 
+/// It copies no rule, so it is cheap enough for each check of an absent client.
 RightsRef Authorizer::compile(const Identity& identity, const Policy& policy,
                               std::string_view client_id) {
-  const std::vector<const RuleSet*>& rules = policy.sets;
-  const bool own = std::any_of(rules.begin(), rules.end(), [client_id](const RuleSet* set) {
-    return depends_on_client(*set, client_id);
-  });
-  const auto make = [&] {
-    ++counters_.compiled;
-    return std::make_shared<const Rights>(rules, identity.user, client_id, version_,
-                                          ++last_serial_);
-  };
-  // Clients of the same user can share compiled rights only if the rights depend on nothing but the
-  // name. If the user has no file-based account, they also depend on how the client logged in.
-  const bool by_name = identity.credential == 0 ||
-                       (directory_ && directory_->by_user(identity.tenant, identity.user));
-  const bool by_rows = identity.given && identity.lookup;
-  if (own || (!by_rows && (identity.given || !by_name))) return make();
-  std::string key = identity.tenant;
-  key.append(1, '\0').append(identity.user).append(1, '\0').append(policy.roles);
-  if (by_rows) {
-    key.append(1, '\0').append(std::to_string(std::bit_cast<std::uintptr_t>(identity.given.get())));
-    RightsRef rights = by_rows_.find(key);
-    if (!rights) by_rows_.put(key, rights = make());
-    return rights;
-  }
-  RightsRef& shared = by_user_[key];
-  if (!shared) shared = make();
-  return shared;
+  return std::make_shared<const Rights>(policy.sets, identity.user, client_id, version_,
+                                        ++last_serial_);
 }
 
 const Rights& Authorizer::rights_of(Access& access, std::string_view client_id) {
   if (!access.rights || access.rights->version() != version_) {
     const Policy policy = directory_ ? directory_->policy_of(*access.identity) : Policy{};
-    access.rights = compile(*access.identity, policy, client_id);
+    const RightsRef made = compile(*access.identity, policy, client_id);
+    access.rights = shared_.share(made->digest(), made);
+    counters_.compiled += access.rights == made ? 1 : 0;
   }
   return *access.rights;
 }
@@ -94,19 +69,22 @@ Decision Authorizer::decide(const Identity& identity, Action action, std::string
   if (!directory_) return Decision::denied;
   if (directory_->has_outside_rights()) {
     if (identity.is_own()) return Decision::unknown;
-    const auto user = action == Action::publish
-                          ? directory_->stored_user(identity.tenant, identity.user)
-                          : std::nullopt;
-    const bool is_out =
-        (user && user->disabled) || directory_->is_deleted(identity.tenant, identity.user);
-    return is_out ? Decision::denied : Decision::unknown;
+    const User user = directory_->resolve(identity.tenant, identity.user);
+    const bool may_not_act =
+        user.state == User::withdrawn || (user.stored && user.stored->disabled);
+    return user.state == User::deleted || (action == Action::publish && may_not_act)
+               ? Decision::denied
+               : Decision::unknown;
   }
   const Policy policy = directory_->policy_of(identity);
   if (policy.by_default && directory_->default_roles().depend_on_listener())
     return Decision::unknown;
   if (policy.sets.size() == 1 && policy.sets.front()->everything) return Decision::allowed;
-  return compile(identity, policy, client_id)->allows(action, topic) ? Decision::allowed
-                                                                     : Decision::denied;
+  if (compile(identity, policy, client_id)->allows(action, topic)) return Decision::allowed;
+  return action != Action::publish &&
+                 directory_->resolve(identity.tenant, identity.user).is_missing()
+             ? Decision::unknown
+             : Decision::denied;
 }
 
 bool Authorizer::may_consume(Access& access, std::string_view client_id,

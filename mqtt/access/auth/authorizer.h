@@ -3,11 +3,8 @@
 //
 // Owned by the loop; does no I/O. Unrestricted clients take an inline fast path. For other clients,
 // the authorizer tries a cache of kVerdicts recent results before it evaluates the rules. Clients
-// of the same file-based account, or with the same rows of a database, share their compiled rules.
-// Rules that contain the client id, or that came with a token or service, are compiled per client.
+// with equal Rights share them, and so share those results.
 #pragma once
-
-#include <absl/container/flat_hash_map.h>
 
 #include <cstdint>
 #include <memory>
@@ -25,7 +22,7 @@ namespace skald::auth {
 /// A client's identity and permissions; its connection keeps them.
 struct Access {
   IdentityRef identity;
-  // The client's compiled permissions. The authorizer recompiles them when the rules have changed.
+  // The authorizer makes them anew if they are null, or if the rules of all may have changed.
   RightsRef rights;
   /// The HTTP service's cached decisions on this client's topics. Null if no service decides on
   /// them.
@@ -37,8 +34,9 @@ class Authorizer {
   static constexpr std::size_t kVerdicts = 1024;
   static constexpr std::size_t kMaxCachedTopic = 256;  // in bytes; longer topics are not cached
 
-  /// Sets new rules. Permissions are compiled again on their next use.
-  void set_directory(DirectoryRef directory);
+  /// Sets new rules. Each client gets new Rights at its next check, unless the caller
+  /// `keeps_rights`, and resets Access::rights of the clients that the change concerns.
+  void set_directory(DirectoryRef directory, bool keeps_rights = false);
   /// The present rules; null: nobody may do anything.
   const DirectoryRef& directory() const { return directory_; }
 
@@ -57,7 +55,8 @@ class Authorizer {
   }
   /// Checks a permission of an offline session, for which only the tenant and user are known.
   /// Returns `unknown` if tokens, HTTP services or a database are configured, because they may have
-  /// given the client other rights, and if its rights depend on its listener.
+  /// given the client other rights, and if its rights depend on its listener. It is also unknown
+  /// what a user may receive that this node lacks.
   Decision decide(const Identity& identity, Action action, std::string_view client_id,
                   std::string_view topic);
   /// True if decide() can authorize all offline sessions.
@@ -71,6 +70,11 @@ class Authorizer {
   /// True if the rules let the client stay in the group of a shared subscription that it has, or go
   /// on reading a stream. An HTTP service is asked at each delivery instead.
   bool may_consume(Access& access, std::string_view client_id, std::string_view subscription);
+  /// See Rights::limit().
+  codec::QoS limit(Access& access, Action action, std::string_view client_id,
+                   std::string_view topic, codec::QoS qos) {
+    return rights_of(access, client_id).limit(action, topic, qos);
+  }
   /// Changes when the client's rules do. If an HTTP service decides, it also changes at a reload.
   std::uint64_t digest(Access& access, std::string_view client_id) {
     return rights_of(access, client_id).digest() +
@@ -86,8 +90,8 @@ class Authorizer {
   }
 
   struct Counters {
-    std::uint64_t judged = 0;  // checks that missed the cache
-    std::uint64_t compiled = 0;
+    std::uint64_t judged = 0;    // checks that missed the cache
+    std::uint64_t compiled = 0;  // Rights that a client could not share
   };
   const Counters& counters() const { return counters_; }
 
@@ -108,13 +112,10 @@ class Authorizer {
   RightsRef compile(const Identity& identity, const Policy& policy, std::string_view client_id);
 
   DirectoryRef directory_;
-  std::uint64_t version_ = 0;  // the directory's version
+  std::uint64_t version_ = 0;  // Rights of another one are outdated
   // The cache of recent results. Its kVerdicts slots are allocated on first use.
   std::vector<Verdict> verdicts_;
-  // Compiled rights that the clients of one user share, keyed by tenant, user and roles.
-  absl::flat_hash_map<std::string, RightsRef> by_user_;
-  // The same for clients with the same rows of the database, keyed by the address of those, too.
-  WeakCache<Rights> by_rows_;
+  WeakCache<Rights> shared_;
   std::uint64_t last_serial_ = 0;
   Counters counters_;
 };

@@ -1,9 +1,11 @@
 #include "mqtt/access/auth/directory.h"
 
 #include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "config/base/assert.h"
+#include "config/base/coding.h"
 #include "config/base/text.h"
 #include "mqtt/access/auth/creations.h"
 #include "mqtt/access/auth/listed_names.h"
@@ -35,6 +37,9 @@ bool is_vouched(std::uint64_t credential) {
   return credential == kByCertificate || credential == kByKey || credential == kByToken ||
          credential == kByService || credential == kByDatabase;
 }
+
+/// The prefix of the records that hold each node's DirectorySource::rights_digest.
+std::string rights_key() { return records::key_of(records::Kind::listed, "rights/"); }
 
 /// True if its login name lacks its tenant.
 bool is_moved(const Account& account) {
@@ -104,13 +109,17 @@ void Directory::inherit(const Directory& before) {
   }
 }
 
-DirectoryRef Directory::with(records::TableRef table) const {
+DirectoryRef Directory::with(records::TableRef table, bool keeps_roles) const {
   const std::shared_ptr<Directory> made(new Directory(DirectorySource{}));
   made->files_ = files_;
+  if (keeps_roles) made->roles_ = roles_;
   made->anonymous_ = anonymous_;
   made->unrestricted_ = unrestricted_;
   made->records_version_ = records::version_of(*table);
   made->has_had_users_ = records::has_had_users(*table);
+  table->scan(rights_key(), {}, [&](auto, std::string_view digest) {
+    return !(made->files_differ_ = digest != files_->source.rights_digest);
+  });
   made->records_ = std::move(table);
   return made;
 }
@@ -134,6 +143,12 @@ void Directory::index(std::string& errors) {
     if (!files_->by_user.emplace(user_key(identity.tenant, identity.user), i).second) {
       fail(account, "this tenant already has a user of this name");
     }
+    files_->listed.emplace(identity.tenant + "/" + identity.user,
+                           proof_of(identity.credential, Source::file));
+  }
+  for (const auto& [name, digest] : std::exchange(files_->source.keys, {})) {
+    if (const IdentityRef who = identify({.credential = kByKey, .user = name}))
+      files_->listed.emplace(who->tenant + "/" + who->user, proof_of(digest, Source::key));
   }
 }
 
@@ -166,8 +181,7 @@ void Directory::assign_access() {
     const auto [own, fresh] = files_->access.emplace(account, user.rules);
     if (fresh) continue;
     for (auto list : {&RuleSet::publish, &RuleSet::subscribe, &RuleSet::receive}) {
-      const std::vector<Rule>& more = user.rules.*list;
-      (own->second.*list).insert((own->second.*list).end(), more.begin(), more.end());
+      for (const Rule& rule : user.rules.*list) (own->second.*list).push_back(rule);
     }
   }
 }
@@ -184,13 +198,6 @@ const Account* Directory::by_login(std::string_view login) const {
 const Account* Directory::by_user(std::string_view tenant, std::string_view user) const {
   const auto found = files_->by_user.find(user_key(tenant, user));
   return found == files_->by_user.end() ? nullptr : &files_->source.accounts[found->second];
-}
-
-bool Directory::hides_row(std::string_view tenant, std::string_view user) const {
-  if (const Account* account = by_user(tenant, user))
-    return account->rules || is_moved(*account) || files_->access.contains(account);
-  const std::optional<StoredUser> stored = stored_user(tenant, user);
-  return stored && !stored->credential().text().empty();
 }
 
 const Account& Directory::decoy(std::string_view login) const {
@@ -212,18 +219,58 @@ PasswordHash Directory::decoy_hash(std::string_view login) const {
       "$argon2id$v=19$m=19456,t=2,p=1$AAAAAAAAAAAAAAAAAAAAAA$AAAAAAAAAAAAAAAAAAAAAA");
 }
 
-std::optional<StoredUser> Directory::stored_user(std::string_view tenant,
-                                                 std::string_view user) const {
-  const std::optional<StoredUser> found = find_user(*records_, tenant, user);
-  const bool counts = found && !found->is_deleted() && by_user(tenant, user) == nullptr &&
-                      !has_left_files(tenant, user, true);
-  return counts ? found : std::nullopt;
+User Directory::resolve(std::string_view tenant, std::string_view name) const {
+  User user{.account = by_user(tenant, name)};
+  if (user.account != nullptr) {
+    user.hides_row =
+        user.account->rules || is_moved(*user.account) || files_->access.contains(user.account);
+  } else if (name.empty()) {
+    if (!files_->source.anonymous_listeners && !admits_anonymous(true)) user.state = User::shut_out;
+  } else if (name == kUnrestrictedUser) {
+    if (!unrestricted_) user.state = User::shut_out;
+  } else if (const auto found = find_user(*records_, tenant, name); found && found->is_deleted()) {
+    user.state = User::deleted;
+  } else if (is_withdrawn(tenant, name, found.has_value())) {
+    user.state = User::withdrawn;
+  } else if (found) {
+    user.stored = found;
+    user.hides_row = !found->credential().text().empty();
+  } else if (name != kOwnMark) {
+    user.state = admits_unlisted() ? User::unlisted : User::unknown;
+  }
+  const std::string_view state = tenant_state(tenant);
+  if (is_deleted_tenant(state)) user.state = User::deleted;
+  user.is_disabled = (!state.empty() && state != kTenantEnabled) || user.state == User::deleted ||
+                     user.state == User::withdrawn || (user.stored && user.stored->disabled);
+  return user;
+}
+
+Source Directory::source_of(const Identity& identity) const {
+  switch (identity.credential) {
+    case 0:
+      return Source::unknown;
+    case kByCertificate:
+      return Source::certificate;
+    case kByKey:
+      return Source::key;
+    case kByToken:
+      return Source::token;
+    case kByService:
+      return Source::service;
+    default:
+      return by_user(identity.tenant, identity.user) != nullptr ? Source::file : Source::stored;
+  }
+}
+
+Proofs Directory::proofs_of(std::string_view name) const {
+  const auto [first, end] = files_->listed.equal_range(name);
+  return std::ranges::subrange(first, end) | std::views::values | std::ranges::to<Proofs>();
 }
 
 IdentityRef Directory::by_fingerprint(std::string_view fingerprint) const {
   Claims claims =
       claims_of_login(records_->find(records::key_of(records::Kind::fingerprint, fingerprint)));
-  const auto user = claims.tenant ? stored_user(*claims.tenant, claims.user) : std::nullopt;
+  const auto user = claims.tenant ? resolve(*claims.tenant, claims.user).stored : std::nullopt;
   if (!user || (user->fingerprint != fingerprint && user->old.fingerprint != fingerprint))
     return nullptr;
   return std::make_shared<const Identity>(
@@ -232,7 +279,7 @@ IdentityRef Directory::by_fingerprint(std::string_view fingerprint) const {
 
 std::optional<std::uint64_t> Directory::valid_until_ms(const Identity& identity,
                                                        WallTime wall) const {
-  const std::optional<StoredUser> user = stored_user(identity.tenant, identity.user);
+  const std::optional<StoredUser> user = resolve(identity.tenant, identity.user).stored;
   if (!user || user->old_until_ms == 0 || credential_of(user->old) != identity.credential)
     return std::nullopt;
   return user->old_end_ms(wall);
@@ -247,7 +294,7 @@ bool Directory::has_tenant(std::string_view tenant) const {
 
 std::set<std::string> Directory::some_tenants(std::size_t most) const {
   std::set<std::string> names;
-  if (knows(kDefaultTenant, "") || unrestricted_) names.emplace(kDefaultTenant);
+  if (resolve(kDefaultTenant, "").exists() || unrestricted_) names.emplace(kDefaultTenant);
   const auto add = [&](std::string_view tenant, std::string_view = {}) {
     if (names.size() < most && has_tenant(tenant)) names.emplace(tenant);
     return names.size() < most;
@@ -273,16 +320,7 @@ std::string_view Directory::tenant_state(std::string_view tenant) const {
   return records_->find(records::key_of(records::Kind::tenant, tenant));
 }
 
-bool Directory::is_deleted(std::string_view tenant, std::string_view user) const {
-  if (is_deleted_tenant(tenant_state(tenant))) return true;
-  const std::optional<StoredUser> found = find_user(*records_, tenant, user);
-  const bool is_marked =
-      (found && found->is_deleted()) || has_left_files(tenant, user, found.has_value());
-  return is_marked && by_user(tenant, user) == nullptr;
-}
-
-bool Directory::has_left_files(std::string_view tenant, std::string_view user,
-                               bool is_stored) const {
+bool Directory::is_withdrawn(std::string_view tenant, std::string_view user, bool is_stored) const {
   if (!is_stored && !files_->removed.empty() &&
       files_->removed.contains(std::string(tenant).append("/").append(user)))
     return true;
@@ -293,6 +331,19 @@ bool Directory::has_left_files(std::string_view tenant, std::string_view user,
   return had != kHadLines || !has_access_list() ||
          listed_rules({.tenant = std::string(tenant), .user = std::string(user)}, nullptr) ==
              nullptr;
+}
+
+void Directory::list_rights(NodeId node, absl::FunctionRef<bool(NodeId)> is_former,
+                            records::Changes& changes) const {
+  records_->scan(rights_key(), {}, [&](std::string_view name, auto) {
+    if (is_former(NodeId{Reader(name.substr(rights_key().size() - 1)).be64()}))
+      changes.push_back({records::key_of(records::Kind::listed, name)});
+    return true;
+  });
+  std::string key = rights_key();
+  put_be64(key, node.value);
+  if (records_->find(key) != files_->source.rights_digest)
+    changes.push_back({std::move(key), files_->source.rights_digest});
 }
 
 void Directory::list_users(std::size_t most, records::Changes& changes) const {
@@ -317,13 +368,6 @@ void Directory::list_users(std::size_t most, records::Changes& changes) const {
   }
 }
 
-bool Directory::is_disabled(std::string_view tenant, std::string_view user) const {
-  const std::string_view state = tenant_state(tenant);
-  if ((!state.empty() && state != kTenantEnabled) || is_deleted(tenant, user)) return true;
-  const std::optional<StoredUser> stored = stored_user(tenant, user);
-  return stored && stored->disabled && by_user(tenant, user) == nullptr;
-}
-
 const char* Directory::why_barred(const Identity& identity, std::string_view client_id) const {
   if (const std::string_view state = tenant_state(identity.tenant);
       !state.empty() && state != kTenantEnabled) {
@@ -332,7 +376,13 @@ const char* Directory::why_barred(const Identity& identity, std::string_view cli
   const Policy policy = policy_of_user(identity);
   if (policy.why_none != nullptr) return policy.why_none;
   if (const char* why = why_outdated(*records_, identity)) return why;
-  const std::optional<StoredUser> user = stored_user(identity.tenant, identity.user);
+  if (identity.credential == kByKey) {
+    const std::string name = identity.tenant + "/" + identity.user;
+    const Proofs retired = owners_of(*records_, name).retired;
+    if (std::ranges::find_first_of(retired, proofs_of(name)) != retired.end())
+      return "psk_file still has the key of a deleted user of this name; give it a new one";
+  }
+  const std::optional<StoredUser> user = resolve(identity.tenant, identity.user).stored;
   if (user && !user->client_id.empty() && user->client_id != client_id)
     return "the user is bound to another client identifier";
   const char* why = nullptr;
@@ -343,13 +393,6 @@ const char* Directory::why_barred(const Identity& identity, std::string_view cli
     }
   }
   return why;
-}
-
-bool Directory::is_enabled(const Identity& identity) const {
-  const std::string_view state = tenant_state(identity.tenant);
-  const std::optional<StoredUser> user = stored_user(identity.tenant, identity.user);
-  return (state.empty() || state == kTenantEnabled) && !(user && user->disabled) &&
-         !is_deleted(identity.tenant, identity.user);
 }
 
 bool Directory::accepts(std::uint64_t voucher) const {
@@ -413,7 +456,8 @@ ConnectVerdict Directory::verdict_on(const LoginAnswer& answer) const {
 
 bool Directory::is_stale(const Identity& identity, bool loopback) const {
   if (identity.is_own()) return false;
-  if (identity.credential == kByDatabase && hides_row(identity.tenant, identity.user)) return true;
+  const User user = resolve(identity.tenant, identity.user);
+  if (identity.credential == kByDatabase && user.hides_row) return true;
   if (is_vouched(identity.credential)) {
     if (identity.bare_name.empty()) return !accepts(identity.credential);
     const IdentityRef now =
@@ -422,16 +466,14 @@ bool Directory::is_stale(const Identity& identity, bool loopback) const {
   }
   if (identity.user.empty()) return !admits_anonymous(loopback);
   if (identity.user == kUnrestrictedUser) return unrestricted_ == nullptr;
-  const Account* account = by_user(identity.tenant, identity.user);
-  if (account != nullptr) return account->identity->credential != identity.credential;
-  const std::optional<StoredUser> user = stored_user(identity.tenant, identity.user);
-  return !user || (credential_of(user->credential()) != identity.credential &&
-                   !valid_until_ms(identity, {}));
+  if (user.account != nullptr) return user.account->identity->credential != identity.credential;
+  return !user.stored || (credential_of(user.stored->credential()) != identity.credential &&
+                          !valid_until_ms(identity, {}));
 }
 
 bool Directory::restricts() const {
   return files_->source.access_list || records_->count(records::Kind::role) > 0 ||
-         !default_roles().joined().empty() ||
+         !default_roles().joined().empty() || !default_roles().others_in(*records_).empty() ||
          std::any_of(files_->source.accounts.begin(), files_->source.accounts.end(),
                      [](const Account& one) { return one.rules.has_value(); });
 }
@@ -442,18 +484,19 @@ Policy Directory::policy_of_roles(std::string_view roles) const {
   Policy policy{.roles = roles};
   for (const std::string_view name : pieces_of(roles, ',')) {
     if (name == kRoleNone) break;
-    auto role = roles_.find(name);
-    if (role == roles_.end()) {
+    auto role = roles_->find(name);
+    if (role == roles_->end()) {
       const std::string_view text = records_->find(records::key_of(records::Kind::role, name));
       // A role that was stored as "all" at level 1 keeps its rules, because they may allow less.
-      role = roles_
-                 .emplace(name, name == kRoleAll && text.empty() ? std::vector{everything_}
-                                                                 : read_role(name, text))
-                 .first;
+      if (name == kRoleAll && text.empty()) {
+        policy.sets.push_back(&everything_);
+        continue;
+      }
+      if (!text.empty()) role = roles_->emplace(name, read_role(name, text)).first;
     }
-    if (role->second.empty())
+    if (role == roles_->end() || !role->second)
       return {.roles = roles, .why_none = "one of its roles does not exist"};
-    for (const RuleSet& set : role->second) policy.sets.push_back(&set);
+    policy.sets.push_back(&*role->second);
   }
   return policy;
 }
@@ -499,13 +542,15 @@ Policy Directory::policy_of_user(const Identity& identity) const {
   // The node's own clients, such as bridges, have all rights, also while they are disconnected.
   if (identity.is_own() || (identity.user == kUnrestrictedUser && unrestricted_))
     return {{&everything_}, kRoleAll};
-  if (is_deleted(identity.tenant, identity.user)) return {.why_none = "the user is deleted"};
-  const Account* const account = by_user(identity.tenant, identity.user);
+  const User user = resolve(identity.tenant, identity.user);
+  if (user.state == User::deleted || user.state == User::withdrawn)
+    return {.why_none = "the user is deleted"};
+  const Account* const account = user.account;
   if (account != nullptr) {
     if (account->rules) return {{&*account->rules}};
-  } else if (const std::optional<StoredUser> user = stored_user(identity.tenant, identity.user)) {
-    if (user->disabled) return {.why_none = "the user is disabled"};
-    if (!user->roles.empty()) return policy_of_roles(user->roles);
+  } else if (user.stored) {
+    if (user.stored->disabled) return {.why_none = "the user is disabled"};
+    if (!user.stored->roles.empty()) return policy_of_roles(user.stored->roles);
   } else if (!identity.user.empty()) {
     // If the client's account was removed after it logged in, give it no rights instead of the
     // default rights. An offline session cannot be checked in this way, because its credential is
@@ -519,7 +564,7 @@ Policy Directory::policy_of_user(const Identity& identity) const {
   const bool has_rows = identity.given && identity.lookup;
   if (!identity.given && database() && database()->rights.is_set()) return {.by_default = true};
   const std::string_view roles =
-      identity.given && !has_rows ? kRoleNone : default_roles().of(identity, has_rows);
+      identity.given && !has_rows ? kRoleNone : default_roles().of(identity, has_rows, *records_);
   Policy policy = roles.empty() && !list && !has_rows ? Policy{{&everything_}, kRoleAll}
                                                       : policy_of_roles(roles);
   policy.by_default = true;

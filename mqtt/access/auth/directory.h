@@ -8,6 +8,7 @@
 // (the *records*). A user in a file hides a stored user of the same name.
 #pragma once
 
+#include <absl/container/btree_map.h>
 #include <absl/container/flat_hash_map.h>
 
 #include <cstdint>
@@ -25,6 +26,7 @@
 #include "mqtt/access/auth/default_roles.h"
 #include "mqtt/access/auth/identity.h"
 #include "mqtt/access/auth/login_answer.h"
+#include "mqtt/access/auth/owners.h"
 #include "mqtt/access/auth/password.h"
 #include "mqtt/access/auth/rights.h"
 #include "mqtt/access/auth/scram_keyring.h"
@@ -66,6 +68,8 @@ struct DirectorySource {
   /// account that has no rules of its own.
   bool certified_users = false;
   bool keyed_users = false;  ///< a listener takes users from the identities of pre-shared keys
+  /// Those identities, each with a digest of its key.
+  std::vector<std::pair<std::string, std::uint64_t>> keys{};
   bool anonymous_listeners = false;     // some listener always admits anonymous clients
   bool unrestricted_listeners = false;  // some listener has `anonymous = "unrestricted"`
   // The rules for checking tokens. If null, tokens are treated as ordinary passwords.
@@ -75,6 +79,7 @@ struct DirectorySource {
   bool rights_service = false;      // an HTTP service is configured to check topic permissions
   config::DatabaseRef database{};   // null: none is configured
   DefaultRoles default_roles{};
+  std::string rights_digest{};  ///< of all that these files say about rights
   std::uint64_t seed = 0;  // randomizes which account stands in for an unknown name; see decoy()
   // The version of this set of users and rules. Rights that were compiled for a different version
   // must be recompiled.
@@ -90,6 +95,31 @@ struct Policy {
   const char* why_none = nullptr;      ///< set if it may not even connect; a string literal
 };
 
+/// What all sources together say about a name. Valid while the directory lives.
+struct User {
+  enum State : std::uint8_t {
+    present,
+    unlisted,   ///< it has no account, but a certificate, key, token, service or row may admit it
+    unknown,    ///< no source of this node has it
+    withdrawn,  ///< it has left the files, and would otherwise gain rights (listed_names.h)
+    shut_out,   ///< it is anonymous or unrestricted, and no listener admits that
+    deleted,    ///< an operator has deleted it or its tenant, and has not added it again (P11)
+  };
+
+  State state = present;
+  const Account* account = nullptr;    ///< set if a file has it, which hides a stored user
+  std::optional<StoredUser> stored{};  ///< set if it was added at run time
+  bool is_disabled = false;            ///< it or its tenant is disabled, deleted or withdrawn
+  /// The database cannot log it in: it is a stored user with a credential, or an account with rules
+  /// or a tenant of its own. Those stay refused when they are deleted (P11).
+  bool hides_row = false;
+
+  /// True if it may return to its sessions, at least when it is enabled again.
+  bool exists() const { return state <= unlisted; }
+  /// True if another node may have it, or it may return to this one.
+  bool is_missing() const { return state == unknown || state == withdrawn; }
+};
+
 class Directory {
  public:
   /// Validates the source and builds a directory. On failure, the error lists every problem and its
@@ -98,20 +128,22 @@ class Directory {
                                                        const Directory* before = nullptr);
 
   /// Returns, in O(1), a directory with the same file-based users and with `table` as its stored
-  /// users, roles and tenants. The result is not thread-safe.
-  std::shared_ptr<const Directory> with(records::TableRef table) const;
+  /// users, roles and tenants. The result is not thread-safe. If it `keeps_roles`, it shares
+  /// the parsed roles with this one, which must be of the same thread and have no other roles.
+  std::shared_ptr<const Directory> with(records::TableRef table, bool keeps_roles = false) const;
   const records::TableRef& records() const { return records_; }
-  /// Finds a user that was added at run time. Returns nothing if there is no such user. A user of
-  /// the same name in a file takes precedence, and hides the stored user.
-  std::optional<StoredUser> stored_user(std::string_view tenant, std::string_view user) const;
+  /// The only function that knows which source of users wins.
+  User resolve(std::string_view tenant, std::string_view user) const;
+  /// Where the client's login comes from, unless that is the database.
+  Source source_of(const Identity& identity) const;
+  /// The passwords and pre-shared keys of the files, by Owner::name().
+  using ListedNames = absl::btree_multimap<std::string, Proof, std::less<>>;
+  const ListedNames& listed_names() const { return files_->listed; }
+  Proofs proofs_of(std::string_view name) const;
   /// The identity of the stored user that has this StoredUser::fingerprint; null if there is none.
   IdentityRef by_fingerprint(std::string_view fingerprint) const;
   /// If the identity has logged in by its user's old credential: StoredUser::old_end_ms().
   std::optional<std::uint64_t> valid_until_ms(const Identity& identity, WallTime wall) const;
-  /// True if an operator has deleted the user or its tenant, and has not added it again (P11).
-  bool is_deleted(std::string_view tenant, std::string_view user) const;
-  /// True if an operator has disabled or deleted the user or its tenant.
-  bool is_disabled(std::string_view tenant, std::string_view user) const;
   /// Checks the client against the records of user, tenant and roles. Returns the reason to refuse
   /// it (a string literal such as "the user is disabled"), or null if there is none. This applies
   /// to every login method.
@@ -120,12 +152,7 @@ class Directory {
   void list_users(std::size_t most, records::Changes& changes) const;
   /// The rules of the user itself, without those that came with its login.
   Policy policy_of_user(const Identity& identity) const;
-  /// False if an operator has disabled or deleted the user or its tenant.
-  bool is_enabled(const Identity& identity) const;
 
-  /// True if the database cannot log in this user: it is a stored user with a credential, or an
-  /// account with rules or a tenant of its own. Those stay refused when they are deleted (P11).
-  bool hides_row(std::string_view tenant, std::string_view user) const;
   /// Finds an account that is defined in a file. Returns null if there is none.
   const Account* by_login(std::string_view login) const;
   const Account* by_user(std::string_view tenant, std::string_view user) const;
@@ -179,8 +206,14 @@ class Directory {
   /// True if tokens, an HTTP service or a database can introduce users of any tenant, with rules of
   /// their own.
   bool has_vouchers() const { return tokens() || has_login_service() || has_database_logins(); }
-  /// True if a client may have rights that are known only while it is connected.
-  bool has_outside_rights() const { return has_vouchers() || has_rights_service() || database(); }
+  /// True if a client may have rights that are known only while it is connected, or only at its
+  /// node, because the nodes' files differ.
+  bool has_outside_rights() const {
+    return has_vouchers() || has_rights_service() || database() || files_differ_;
+  }
+  /// Appends the changes that tell the other nodes which rights the files of this one give.
+  void list_rights(NodeId node, absl::FunctionRef<bool(NodeId)> is_former,
+                   records::Changes& changes) const;
   /// True if users without an account can log in, by any of those, a certificate or a key.
   bool admits_unlisted() const {
     return accepts(kByCertificate) || accepts(kByKey) || has_vouchers();
@@ -194,15 +227,6 @@ class Directory {
   /// allowed.
   bool is_stale(const Identity& identity, bool loopback) const;
 
-  /// True if this user still exists, or could log in without an account, and so may return to its
-  /// session. A disabled user counts as existing.
-  bool knows(std::string_view tenant, std::string_view user) const {
-    if (is_deleted(tenant, user)) return false;
-    if (user.empty()) return files_->source.anonymous_listeners || admits_anonymous(true);
-    if (user == kUnrestrictedUser) return unrestricted_ != nullptr;
-    return stored_identity(tenant, user).is_own() || admits_unlisted() ||
-           by_user(tenant, user) != nullptr || stored_user(tenant, user);
-  }
   /// True if an ACL file, a role, a default role or an account with rules of its own exists.
   /// Rules that come from a token or an HTTP service are not considered.
   bool restricts() const;
@@ -229,11 +253,12 @@ class Directory {
     // The names ("tenant/user") that reloads have removed from the files, and that a certificate,
     // token or service could otherwise log in with more rights than before.
     std::set<std::string> removed;
+    ListedNames listed;
     std::vector<std::string> warnings;
   };
 
   explicit Directory(DirectorySource source) { files_->source = std::move(source); }
-  bool has_left_files(std::string_view tenant, std::string_view user, bool is_stored) const;
+  bool is_withdrawn(std::string_view tenant, std::string_view user, bool is_stored) const;
   void inherit(const Directory& before);
   const RuleSet* listed_rules(const Identity& identity, const Account* account) const;
   bool accepts(std::uint64_t voucher) const;
@@ -249,8 +274,10 @@ class Directory {
   records::TableRef records_ = std::make_shared<const records::Table>();
   std::uint64_t records_version_ = 0;
   bool has_had_users_ = false;
+  bool files_differ_ = false;
   // The parsed rules of each role, by name. A role is parsed on first use.
-  mutable std::map<std::string, std::vector<RuleSet>, std::less<>> roles_;
+  using Roles = std::map<std::string, std::optional<RuleSet>, std::less<>>;
+  std::shared_ptr<Roles> roles_ = std::make_shared<Roles>();
 };
 using DirectoryRef = std::shared_ptr<const Directory>;
 

@@ -31,7 +31,7 @@ std::string words_for(const Rights::Verdict& verdict, const Policy& policy,
 /// The StoredUser::credential() of the user; empty if it is not stored.
 Credential stored_credential(const Directory& users, std::string_view tenant,
                              std::string_view user) {
-  return users.stored_user(tenant, user).value_or(StoredUser{}).credential();
+  return users.resolve(tenant, user).stored.value_or(StoredUser{}).credential();
 }
 
 IdentityRef identity_by(const Directory& users, const std::string& login, std::string_view by) {
@@ -111,7 +111,7 @@ Result<IdentityRef> supposed_identity(const Directory& users,
 }
 
 std::string supposed_client_id(const Directory& users, const Identity& identity) {
-  const std::optional<StoredUser> user = users.stored_user(identity.tenant, identity.user);
+  const std::optional<StoredUser> user = users.resolve(identity.tenant, identity.user).stored;
   if (user && !user->client_id.empty()) return std::string(user->client_id);
   for (const RuleSet* set : users.policy_of(identity).sets) {
     if (set->client_ids.empty()) continue;
@@ -141,25 +141,21 @@ std::string login_words(const Directory& users, const Identity& identity) {
 }
 
 std::vector<std::string> rule_warnings(std::string_view text) {
-  constexpr std::size_t kSetsMax = 50;  // the work grows with their square
-  const std::vector<RuleSet> sets = read_role("", text);
+  const RuleSet set = read_role("", text).value_or(RuleSet{});
   std::set<std::string> lines;
-  for (std::size_t i = 0; i < std::min(sets.size(), kSetsMax); ++i) {
-    for (const auto list : {&RuleSet::publish, &RuleSet::subscribe, &RuleSet::receive}) {
-      for (const Rule& rule : sets[i].*list) {
-        if (rule.filter.contains('*'))
-          lines.insert("the * in " + rule.filter +
-                       " is no wildcard; write + for one level, or # for the rest");
-        const auto hides = [&](const RuleSet& earlier) {
-          return std::ranges::any_of(earlier.*list, [&](const Rule& one) {
-            // A denial of several actions after an exception for one of them is meant so.
-            const bool is_as_wide = one.action == "all" || one.action == rule.action;
-            return !one.deny && !one.literal && is_as_wide && covers(one.filter, rule.filter);
-          });
-        };
-        if (rule.deny && std::ranges::any_of(std::span(sets).first(i), hides))
-          lines.insert("an earlier rule allows " + rule.filter + ", and the first match decides");
-      }
+  for (const RuleList* list : {&set.publish, &set.subscribe, &set.receive}) {
+    for (const Rule& rule : *list) {
+      if (rule.filter.contains('*'))
+        lines.insert("the * in " + rule.filter +
+                     " is no wildcard; write + for one level, or # for the rest");
+      const auto hides = [&rule](const Rule& one) {
+        // A denial of several actions after an exception for one of them is meant so.
+        const bool is_as_wide = one.action == "all" || one.action == rule.action;
+        return &one < &rule && !one.literal && is_as_wide && covers(one.filter, rule.filter);
+      };
+      const auto [group, filter] = group_and_filter(rule.filter);
+      if (rule.deny && list->first({filter, group}, hides) != nullptr)
+        lines.insert("an earlier rule allows " + rule.filter + ", and the first match decides");
     }
   }
   for (const std::string typo : {"$username", "$clientid", "/{username}", "/{clientid}",
@@ -175,14 +171,15 @@ std::vector<std::string> role_warnings(const Directory& users) {
   constexpr std::size_t kWarningsMax = 10;
   std::vector<std::string> lines;
   const records::Table& table = *users.records();
-  if (table.count(records::Kind::role) > 0 && !users.has_access_list() &&
-      !users.default_roles().are_complete() &&
+  const DefaultRoles& roles = users.default_roles();
+  if ((table.count(records::Kind::role) > 0 || roles.has_rules) && !users.has_access_list() &&
+      !roles.are_complete() && roles.others_in(table).empty() &&
       !(users.database() && users.database()->rights.is_set())) {
     lines.emplace_back(
         "a client without a role gets the default role all, and may do everything; set "
         "[auth] default_role = \"none\", or \"all\" if that is meant");
   }
-  const std::string defaults = users.default_roles().joined();
+  const std::string defaults = roles.joined();
   const std::vector<std::string_view> names = pieces_of(defaults, ',');
   for (const std::string_view name : std::set(names.begin(), names.end())) {
     if (users.policy_of_roles(name).why_none == nullptr) continue;

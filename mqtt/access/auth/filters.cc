@@ -1,10 +1,12 @@
 #include "mqtt/access/auth/filters.h"
 
-#include "mqtt/protocol/topic/topic.h"
+#include "mqtt/protocol/topic/streams.h"
 
 namespace skald::auth {
 
 namespace {
+
+using namespace std::string_view_literals;
 
 bool begins_wild(std::string_view filter) {
   return filter.starts_with('+') || filter.starts_with('#');
@@ -36,6 +38,18 @@ bool overlaps(std::string_view a, std::string_view b) {
     if (!more_a) return !more_b || b == "#";
     if (!more_b) return a == "#";
   }
+}
+
+std::pair<std::string_view, std::string_view> group_and_filter(std::string_view shared) {
+  if (topic::is_stream(shared)) {
+    const topic::StreamFilter parsed = topic::parse_stream(shared);
+    return {parsed.name, parsed.filter.empty() ? "#"sv : parsed.filter};
+  }
+  if (!topic::is_shared(shared)) return {{}, shared};
+  bool more = true;
+  topic::next_level(shared, more);
+  const std::string_view group = topic::next_level(shared, more);
+  return {group, more ? shared : "#"sv};
 }
 
 }  // namespace skald::auth

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <string_view>
+#include <utility>
 
 namespace skald::auth {
 
@@ -12,5 +13,8 @@ namespace skald::auth {
 bool covers(std::string_view wide, std::string_view narrow);
 /// True if some topic matches both.
 bool overlaps(std::string_view a, std::string_view b);
+/// Splits a subscription or a rule into its group or stream, if it names one, and such a filter. A
+/// missing filter is `#`.
+std::pair<std::string_view, std::string_view> group_and_filter(std::string_view shared);
 
 }  // namespace skald::auth

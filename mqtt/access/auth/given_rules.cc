@@ -104,12 +104,6 @@ Status add_emqx_rule(GivenRules& given, std::string_view permission, std::string
   if (!rule_problem(rule->filter, action != "publish").empty())
     return Error{"not a topic filter: " + rule->filter};
   rule->conditions = conditions;
-  // In this format the first matching rule wins, but within a RuleSet a deny rule always wins. To
-  // preserve the order, start a new RuleSet when a deny rule follows an allow rule.
-  const auto ends_allowing = [](const auto& list) { return !list.empty() && !list.back().deny; };
-  const RuleSet& last = given.sets.back();
-  if (rule->deny && (ends_allowing(last.publish) || ends_allowing(last.subscribe)))
-    given.sets.push_back(kNoRules);
   add_to(given.sets.back(), action, *rule);
   return {};
 }

@@ -7,6 +7,7 @@ xcrypt = dependency('libxcrypt')  # for bcrypt and crypt(3)
 gsasl = dependency('libgsasl')
 auth_lib = static_library('skald_auth',
   files('login_dialect.cc', 'operator_logins.cc',
+    'absence.cc', 'owner_listing.cc', 'owners.cc',
     'explain.cc', 'emqx_users.cc', 'listed_names.cc', 'creations.cc',
         'admission.cc', 'answer_memory.cc', 'base64.cc', 'directory.cc', 'failure_limiter.cc',
         'filters.cc', 'rule_list.cc', 'concerned.cc',

@@ -3,6 +3,7 @@
 #include <absl/hash/hash.h>
 
 #include <algorithm>
+#include <tuple>
 
 #include "config/filters.h"
 #include "config/listener_topics.h"
@@ -18,7 +19,12 @@ namespace {
 using namespace std::string_view_literals;
 
 struct Placeholder {
-  enum Kind : std::uint8_t { none, client_id, user, unknown };
+  enum Kind : std::uint8_t {
+    none,
+    client_id = RuleList::kClientId,
+    user = RuleList::kUser,
+    unknown = RuleList::kUnknown
+  };
   std::string_view text{};
   Kind kind = none;
 };
@@ -37,11 +43,10 @@ Placeholder placeholder_at(std::string_view text, Dialect dialect) {
   return {};
 }
 
-bool has_placeholder(std::string_view text, Placeholder::Kind kind, Dialect dialect) {
-  for (; !text.empty(); text.remove_prefix(1)) {
-    if (placeholder_at(text, dialect).kind == kind) return true;
-  }
-  return false;
+unsigned placeholder_kinds(std::string_view text, Dialect dialect) {
+  unsigned kinds = 0;
+  for (; !text.empty(); text.remove_prefix(1)) kinds |= placeholder_at(text, dialect).kind;
+  return kinds;
 }
 
 bool holds_wildcard(std::string_view name) {
@@ -60,6 +65,7 @@ std::optional<std::string> substituted(std::string_view filter, Dialect dialect,
                                        std::string_view user, std::string_view client_id,
                                        std::size_t& bad_at) {
   std::string out;
+  out.reserve(filter.size() + user.size() + client_id.size());
   for (std::size_t at = 0; at < filter.size();) {
     const std::string_view rest = filter.substr(at);
     const Placeholder found = placeholder_at(rest, dialect);
@@ -88,8 +94,7 @@ std::string widened(std::string_view filter, Dialect dialect, std::size_t at) {
   std::string_view rest = filter.substr(0, slash);
   for (bool more = true; more;) {
     const std::string_view level = topic::next_level(rest, more);
-    const bool varies = has_placeholder(level, Placeholder::client_id, dialect) ||
-                        has_placeholder(level, Placeholder::user, dialect);
+    const bool varies = placeholder_kinds(level, dialect) != 0;
     out.append(varies ? "+"sv : level).append("/");
   }
   return out + "#";
@@ -101,17 +106,18 @@ bool may_allow(std::string_view rule, std::string_view topic) {
   return !config::names_presence(topic) || config::names_presence(rule);
 }
 
-/// The group and the filter of a subscription or a rule. A missing filter is `#`.
-std::pair<std::string_view, std::string_view> group_and_filter(std::string_view shared) {
-  if (topic::is_stream(shared)) {
-    const topic::StreamFilter parsed = topic::parse_stream(shared);
-    return {parsed.name, parsed.filter.empty() ? "#"sv : parsed.filter};
-  }
-  if (!topic::is_shared(shared)) return {{}, shared};
-  bool more = true;
-  topic::next_level(shared, more);
-  const std::string_view group = topic::next_level(shared, more);
-  return {group, more ? shared : "#"sv};
+bool is_of_acl_file(Dialect dialect) {
+  return dialect == Dialect::pattern_lines || dialect == Dialect::topic_lines;
+}
+
+/// Without `traits`, a rule with conditions holds only if it allows.
+bool holds_for(const Rule& rule, Action action, const std::optional<Traits>& traits) {
+  const Conditions conditions =
+      action == Action::publish ? rule.conditions : Conditions{rule.conditions.qos};
+  if (!traits) return !rule.deny || conditions == Conditions{};
+  return (conditions.qos >> static_cast<int>(traits->qos) & 1) != 0 &&
+         conditions.retain.value_or(traits->retain) == traits->retain &&
+         traits->payload_bytes <= conditions.max_payload_bytes;
 }
 
 }  // namespace
@@ -133,9 +139,10 @@ std::optional<std::string> mount_point_for(std::string_view pattern, std::string
   return text;
 }
 
+unsigned placeholders_in(std::string_view text) { return placeholder_kinds(text, Dialect::skald); }
+
 bool has_unknown_placeholder(std::string_view text) {
-  text.remove_prefix(std::min(text.find("${"), text.size()));
-  return has_placeholder(text, Placeholder::unknown, Dialect::emqx);
+  return text.contains("${") && (placeholders_in(text) & RuleList::kUnknown) != 0;
 }
 
 std::string_view rule_problem(std::string_view filter, bool subscribes) {
@@ -188,15 +195,8 @@ bool fits_client_id(std::string_view pattern, std::string_view user, std::string
   return client_id.ends_with(pieces.back());
 }
 
-bool depends_on_client(const RuleSet& rules, std::string_view client_id) {
-  if (rules.dialect == Dialect::topic_lines) return false;
-  if (rules.dialect == Dialect::pattern_lines && holds_wildcard(client_id)) return true;
-  for (const auto* list : {&rules.publish, &rules.subscribe, &rules.receive}) {
-    for (const Rule& rule : *list) {
-      if (has_placeholder(rule.filter, Placeholder::client_id, rules.dialect)) return true;
-    }
-  }
-  return false;
+std::uint64_t RuleSet::digest() const {
+  return absl::HashOf(dialect, publish.digest(), subscribe.digest(), receive.digest());
 }
 
 Rights::Rights(std::span<const RuleSet* const> rules, std::string_view user,
@@ -206,74 +206,94 @@ Rights::Rights(std::span<const RuleSet* const> rules, std::string_view user,
   for (const RuleSet* set : rules) {
     // Such a name gets nothing from patterns. It gets nothing from later sets either, because
     // otherwise it would escape the patterns that deny.
-    const bool patterns = set->dialect == Dialect::pattern_lines;
-    if (patterns && (holds_wildcard(user) || holds_wildcard(client_id))) {
-      for (const Rule& rule : set->subscribe) {
-        if (rule.deny && names_group(rule.filter))
-          add(Action::subscribe, rule, set->dialect, user, client_id);
-      }
-      break;
+    const bool is_last = set->dialect == Dialect::pattern_lines &&
+                         (holds_wildcard(user) || holds_wildcard(client_id));
+    allows_rest_ |= set->everything && !is_last;
+    Part part{{set->publish, set->subscribe, set->receive},
+              set->dialect,
+              allows_rest_ || is_last,
+              is_last};
+    if (part.only_groups ? (set->subscribe.contents() & RuleList::kGroups) != 0
+                         : !std::ranges::all_of(part.lists, &RuleList::empty)) {
+      for (const RuleList& list : part.lists) contents_ |= list.contents();
+      digest_ = absl::HashOf(digest_, set->digest(), part.only_groups);
+      parts_.push_back(std::move(part));
     }
-    allows_rest_ |= set->everything;
-    for (const bool deny : {true, false}) {
-      const auto add_all = [&](Action action, const std::vector<Rule>& list) {
-        for (const Rule& rule : list) {
-          if (rule.deny == deny) add(action, rule, set->dialect, user, client_id);
-        }
-      };
-      add_all(Action::publish, set->publish);
-      add_all(Action::subscribe, set->subscribe);
-      add_all(Action::receive, set->receive);
-      // Apply the deny rules for subscribing to deliveries, too. Otherwise a client could get the
-      // denied messages by subscribing to a wider filter.
-      if (deny && set->dialect != Dialect::role) add_all(Action::receive, set->subscribe);
-    }
+    if (is_last) break;
   }
-  everything_ = allows_rest_ && std::ranges::all_of(entries_, std::ranges::empty);
+  everything_ = allows_rest_ && parts_.empty();
+  widens_ = (contents_ & RuleList::kUnknown) != 0;
+  const auto take = [this](RuleList::Content placeholder, std::string_view name) {
+    if ((contents_ & placeholder) == 0) return std::string_view();
+    widens_ |= !is_harmless(name, true);
+    return name;
+  };
+  user_ = take(RuleList::kUser, user);
+  client_id_ = take(RuleList::kClientId, client_id);
+  digest_ = absl::HashOf(digest_, allows_rest_, user_, client_id_);
 }
 
-void Rights::add(Action action, const Rule& rule, Dialect dialect, std::string_view user,
-                 std::string_view client_id) {
-  Entry entry{.filter = {},
-              .rule = &rule,
-              .deny = rule.deny,
-              .exact = rule.literal && holds_wildcard(rule.filter),
-              .by_overlap = dialect == Dialect::pattern_lines || dialect == Dialect::topic_lines,
-              .names_group = names_group(rule.filter)};
-  if (entry.names_group ? action != Action::subscribe : allows_rest_) return;
+bool Rights::operator==(const Rights& other) const {
+  const auto all = [](const Rights& one) {
+    return std::tie(one.version_, one.allows_rest_, one.limits_, one.user_, one.client_id_,
+                    one.parts_);
+  };
+  return all(*this) == all(other);
+}
+
+/// Fills in the client's names, and asks `matches` unless the rule does not apply.
+bool Rights::try_rule(const Rule& rule, const Part& part, const Question& question,
+                      Matches matches) const {
+  const Action action = question.action;
+  Entry entry{rule.filter, rule.deny, rule.literal && holds_wildcard(rule.filter),
+              is_of_acl_file(part.dialect), names_group(rule.filter)};
+  if (entry.names_group ? action != Action::subscribe : part.only_groups || question.only_groups)
+    return false;
   // A literal rule is about one exact subscription. If it allows that, it also allows receiving.
   if (entry.exact && (action == Action::publish || (action == Action::receive && rule.deny)))
-    return;
-  entry.conditions = action == Action::publish ? rule.conditions : Conditions{rule.conditions.qos};
-  has_conditions_ |= entry.conditions != Conditions{};
+    return false;
+  if (!holds_for(rule, action, question.traits)) return false;
+  if (part.dialect == Dialect::topic_lines || rule.literal ||
+      !(rule.filter.contains('%') || rule.filter.contains("${")))
+    return matches(entry);
   std::size_t bad_at = 0;
-  if (dialect == Dialect::topic_lines || rule.literal) {
-    entry.filter = rule.filter;
-  } else if (auto filter = substituted(rule.filter, dialect, user, client_id, bad_at)) {
-    entry.filter = std::move(*filter);
-  } else if (!rule.deny || (dialect == Dialect::pattern_lines && user.empty() &&
-                            has_placeholder(rule.filter, Placeholder::user, dialect))) {
-    return;
-  } else {
-    entry.filter = widened(rule.filter, dialect, bad_at);
+  auto filter = substituted(rule.filter, part.dialect, user_, client_id_, bad_at);
+  if (!filter) {
+    if (!rule.deny || (part.dialect == Dialect::pattern_lines && user_.empty() &&
+                       (placeholders_in(rule.filter) & RuleList::kUser) != 0))
+      return false;
+    filter = widened(rule.filter, part.dialect, bad_at);
   }
-  digest_ =
-      absl::HashOf(digest_, action, entry.deny, entry.exact, entry.filter, entry.conditions.qos);
-  entries_[static_cast<std::size_t>(action)].push_back(std::move(entry));
+  entry.filter = *filter;
+  return matches(entry);
 }
 
-bool Rights::Entry::holds_for(const std::optional<Traits>& traits) const {
-  if (!traits) return !deny || conditions == Conditions{};
-  return (conditions.qos >> static_cast<int>(traits->qos) & 1) != 0 &&
-         conditions.retain.value_or(traits->retain) == traits->retain &&
-         traits->payload_bytes <= conditions.max_payload_bytes;
-}
-
-template <class Matches>
-Rights::Verdict Rights::first(Action action, Matches matches,
-                              const std::optional<Traits>& traits) const {
-  for (const Entry& entry : entries_[static_cast<std::size_t>(action)]) {
-    if (entry.holds_for(traits) && matches(entry)) return {!entry.deny, entry.rule, action};
+Rights::Verdict Rights::first(const Question& question, Matches matches) const {
+  const Action action = question.action;
+  const bool subscribes = action == Action::subscribe;
+  RuleList::Search search{.filter = question.topic, .widens = widens_};
+  if (subscribes) std::tie(search.group, search.filter) = group_and_filter(question.topic);
+  for (const Part& part : parts_) {
+    search.only_groups = part.only_groups || question.only_groups;
+    const auto find = [&](Action list, bool deny) {
+      search.deny = deny;
+      search.by_overlap =
+          deny ? question.denies_by_overlap
+               : question.allows_by_overlap || (subscribes && is_of_acl_file(part.dialect));
+      return part.lists[static_cast<std::size_t>(list)].first(
+          search, [&](const Rule& rule) { return try_rule(rule, part, question, matches); });
+    };
+    const bool is_ordered = part.dialect == Dialect::role || part.dialect == Dialect::emqx;
+    const Rule* rule = find(action, true);
+    // Apply the deny rules for subscribing to deliveries, too. Otherwise a client could get the
+    // denied messages by subscribing to a wider filter. A set of EMQX has them in both lists.
+    if (rule == nullptr && action == Action::receive && !is_ordered)
+      rule = find(Action::subscribe, true);
+    if ((rule == nullptr || is_ordered) && !part.only_denials) {
+      const Rule* const allowing = find(action, false);
+      if (rule == nullptr || (allowing != nullptr && allowing < rule)) rule = allowing;
+    }
+    if (rule != nullptr) return {!rule->deny, rule, action};
   }
   return {allows_rest_, nullptr, action};
 }
@@ -298,23 +318,20 @@ bool Rights::Entry::matches_subscription(std::string_view subscription) const {
 
 const Rule* Rights::denies_group(std::string_view subscription) const {
   if (!names_group(subscription)) return nullptr;
-  const Verdict verdict = first(Action::subscribe, [&](const Entry& one) {
-    return one.names_group && one.matches_subscription(subscription);
-  });
+  const Verdict verdict =
+      first({Action::subscribe, subscription, {}, true, true},
+            [&](const Entry& one) { return one.matches_subscription(subscription); });
   return verdict.allowed ? nullptr : verdict.rule;
 }
 
 Rights::Verdict Rights::check_subscription(std::string_view subscription,
                                            const std::optional<Traits>& traits) const {
   if (const Rule* rule = denies_group(subscription)) return {false, rule, Action::subscribe};
-  bool by_group = false;
-  const auto decides = [&](const Entry& one) {
-    const bool matches = one.matches_subscription(subscription);
-    by_group = matches && one.names_group;
-    return matches;
-  };
-  const Verdict verdict = first(Action::subscribe, decides, traits);
-  if (!verdict.allowed || !by_group) return verdict;
+  const Verdict verdict =
+      first({Action::subscribe, subscription, traits, false, names_group(subscription)},
+            [&](const Entry& one) { return one.matches_subscription(subscription); });
+  if (!verdict.allowed || verdict.rule == nullptr || !names_group(verdict.rule->filter))
+    return verdict;
   // A group rule allows no topic, because the client chooses a group's filter. Refuse a member that
   // could receive nothing, so that the mistake shows.
   const Verdict receives = receives_any(group_and_filter(subscription).second);
@@ -322,9 +339,10 @@ Rights::Verdict Rights::check_subscription(std::string_view subscription,
 }
 
 Rights::Verdict Rights::receives_any(std::string_view filter) const {
-  return first(Action::receive, [&](const Entry& one) {
-    return one.deny ? covers(one.filter, filter) : overlaps(one.filter, filter);
-  });
+  return first({.action = Action::receive, .topic = filter, .allows_by_overlap = true},
+               [&](const Entry& one) {
+                 return one.deny ? covers(one.filter, filter) : overlaps(one.filter, filter);
+               });
 }
 
 bool Rights::receives_all(std::string_view filter) const {
@@ -332,7 +350,8 @@ bool Rights::receives_all(std::string_view filter) const {
     return one.deny ? overlaps(one.filter, filter)
                     : covers(one.filter, filter) && may_allow(one.filter, filter);
   };
-  return first(Action::receive, decides).allowed;
+  return first({.action = Action::receive, .topic = filter, .denies_by_overlap = true}, decides)
+      .allowed;
 }
 
 Rights::Verdict Rights::check(Action action, std::string_view topic,
@@ -341,7 +360,16 @@ Rights::Verdict Rights::check(Action action, std::string_view topic,
   const auto decides = [topic](const Entry& one) {
     return topic::matches(one.filter, topic) && (one.deny || may_allow(one.filter, topic));
   };
-  return first(action, decides, traits);
+  return first({action, topic, traits}, decides);
+}
+
+codec::QoS Rights::limit(Action action, std::string_view topic, codec::QoS qos) const {
+  using codec::QoS;
+  if (!has_conditions()) return qos;
+  for (const QoS most : {QoS::exactly_once, QoS::at_least_once}) {
+    if (check(action, topic, Traits{most}).allowed) return std::min(qos, most);
+  }
+  return allows(action, topic) ? QoS::at_most_once : qos;
 }
 
 }  // namespace skald::auth

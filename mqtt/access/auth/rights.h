@@ -1,8 +1,8 @@
-// Permissions of a client: rules as operators write them, and their compiled form.
+// Permissions of a client: rules as operators write them, and their evaluation.
 //
 // A rule allows or denies the topics that match a filter. Rules are grouped into sets, and the
-// first set with a matching rule decides. Within a set, deny wins. A topic that matches no rule is
-// refused.
+// first set with a matching rule decides. Within a set, deny wins, unless its Dialect says
+// otherwise. A topic that matches no rule is refused.
 //
 // `%c` or `${clientid}` stands for the client id, and `%u` or `${username}` for the user name. A
 // name is unsafe if it is empty, contains `+`, `#`, `/` or NUL, or would make the filter begin with
@@ -24,6 +24,7 @@
 #include <string_view>
 #include <vector>
 
+#include "mqtt/access/auth/rule_list.h"
 #include "mqtt/protocol/codec/types.h"
 
 namespace skald::auth {
@@ -41,34 +42,14 @@ struct Traits {
   std::uint32_t payload_bytes = 0;
 };
 
-/// The traits for which a rule holds. Only the rows of a database have such conditions.
-struct Conditions {
-  std::uint8_t qos = 0b111;  ///< a bit for each QoS
-  std::optional<bool> retain{};
-  std::uint32_t max_payload_bytes = UINT32_MAX;
-
-  bool operator==(const Conditions&) const = default;
-};
-
-struct Rule {
-  std::string filter;  // placeholders not yet replaced
-  bool deny = false;
-  /// EMQX's `eq`: the rule matches exactly this text. Wildcards and placeholders are ordinary
-  /// characters.
-  bool literal = false;
-  std::string origin{};  // for operators: "role device", "acl:7"; empty: it came with the login
-  std::string_view action{};  // as a role has written it; a string literal
-  Conditions conditions{};
-
-  bool operator==(const Rule&) const = default;
-};
-
 /// Rules are interpreted slightly differently depending on their source:
 /// * Mosquitto ACL files: a subscription is allowed if it merely overlaps an allow rule. `topic`
 ///   lines have no placeholders. `pattern` lines are skipped if a name contains `+` or `#`. A
 ///   pattern with `%u` is skipped for anonymous clients.
 /// * Tokens and services: the placeholders are only `${clientid}` and `${username}`, as in EMQX.
-/// * Roles: subscribe rules do not affect which messages a client may receive.
+///   The first matching rule decides.
+/// * Roles: the first matching rule decides. Subscribe rules do not affect which messages a client
+///   may receive.
 enum class Dialect : std::uint8_t { skald, topic_lines, pattern_lines, emqx, role };
 
 /// The limits that roles set for one user, over all that user's connections (role.h). 0: no limit.
@@ -87,13 +68,15 @@ struct UserLimits {
 struct RuleSet {
   bool everything = false;  // no restrictions
   Dialect dialect = Dialect::skald;
-  std::vector<Rule> publish{};
-  std::vector<Rule> subscribe{};
-  std::vector<Rule> receive{};
+  RuleList publish{};
+  RuleList subscribe{};
+  RuleList receive{};
   /// Patterns of the client ids that a role allows; see fits_client_id().
   std::vector<std::string> client_ids{};
   UserLimits limits{};
 
+  /// A hash of the rules about topics.
+  std::uint64_t digest() const;
   bool operator==(const RuleSet&) const = default;
 };
 
@@ -109,6 +92,8 @@ using GivenRulesRef = std::shared_ptr<const GivenRules>;
 
 /// True for a subscription or rule that names a shared group, a queue or a stream.
 bool names_group(std::string_view filter);
+/// The kinds of placeholders in `text`, as bits of RuleList::Content.
+unsigned placeholders_in(std::string_view text);
 /// True if `text` has a `${` that begins neither `${clientid}` nor `${username}`.
 bool has_unknown_placeholder(std::string_view text);
 /// Returns the reason why `filter` is not valid in a rule, or an empty string if it is valid. Only
@@ -121,29 +106,29 @@ std::string_view placeholder_problem(std::string_view filter, bool replaces);
 bool fits_client_id(std::string_view pattern, std::string_view user, std::string_view client_id);
 /// The texts around such a pattern's stars, with the user name filled in; none if it cannot match.
 std::vector<std::string> pieces_of_pattern(std::string_view pattern, std::string_view user);
-/// True if the rules depend on the client id, so that clients of the same user may have different
-/// permissions.
-bool depends_on_client(const RuleSet& rules, std::string_view client_id);
 
-/// Compiled permissions. Immutable; created when a client connects and when the rules have changed.
+/// The permissions of a client: the lists of rules that it shares with others, and those of its
+/// names that they need. Immutable; created when a client connects and when its rules have changed.
 class Rights {
  public:
-  /// `version` is that of the directory with the rules. `serial` is unique among all Rights of the
-  /// loop, so that a cache can tell them apart.
+  /// `version` is the Authorizer's. `serial` is unique among all Rights of the loop, so that a
+  /// cache can tell them apart.
   Rights(std::span<const RuleSet* const> rules, std::string_view user, std::string_view client_id,
          std::uint64_t version, std::uint64_t serial);
 
   bool everything() const { return everything_; }
-  bool has_conditions() const { return has_conditions_; }
+  bool has_conditions() const { return (contents_ & RuleList::kConditions) != 0; }
   const UserLimits& limits() const { return limits_; }
   std::uint64_t version() const { return version_; }
   std::uint64_t serial() const { return serial_; }
-  /// A hash of the compiled rules. Unlike version(), it stays when only the rules of others change.
-  std::uint64_t digest() const { return digest_ + allows_rest_; }
+  /// A hash of the rules and names. Unlike version(), it stays if only the rules of others change.
+  std::uint64_t digest() const { return digest_; }
+  /// True if one can stand for the other. It ignores serial().
+  bool operator==(const Rights& other) const;
 
   struct Verdict {
     bool allowed = false;
-    /// The rule that has decided; null if none matches. Valid while the given rule sets live.
+    /// The rule that has decided; null if none matches. Valid while this object lives.
     const Rule* rule = nullptr;
     Action action = Action::publish;  ///< a shared subscription may fail for lack of `receive`
   };
@@ -157,37 +142,57 @@ class Rights {
   bool receives_all(std::string_view filter) const;
   /// Denies if the client can receive no topic that matches the filter.
   Verdict receives_any(std::string_view filter) const;
+  /// Lowers `qos` to the highest one with which check() allows the topic, if it allows it at all.
+  codec::QoS limit(Action action, std::string_view topic, codec::QoS qos) const;
 
  private:
+  /// The rules of one set that count for the client.
+  struct Part {
+    std::array<RuleList, 3> lists;  // by Action
+    Dialect dialect = Dialect::skald;
+    bool only_groups = false;
+    bool only_denials = false;
+
+    bool operator==(const Part&) const = default;
+  };
   /// A rule with its placeholders replaced.
   struct Entry {
-    std::string filter;
-    const Rule* rule = nullptr;
+    std::string_view filter;
     bool deny = false;
     bool exact = false;       // it matches only a subscription to this very filter
     bool by_overlap = false;  // it allows every subscription that overlaps its filter
     bool names_group = false;
-    Conditions conditions{};
 
-    bool holds_for(const std::optional<Traits>& traits) const;
     bool matches_subscription(std::string_view subscription) const;
   };
+  struct Question {
+    Action action;
+    std::string_view topic;
+    std::optional<Traits> traits{};
+    bool only_groups = false;
+    // Whether such rules may match by a mere overlap with `topic`.
+    bool denies_by_overlap = false;
+    bool allows_by_overlap = false;
+  };
+  using Matches = absl::FunctionRef<bool(const Entry&)>;
 
-  void add(Action action, const Rule& rule, Dialect dialect, std::string_view user,
-           std::string_view client_id);
-  template <class Matches>
-  Verdict first(Action action, Matches matches, const std::optional<Traits>& traits = {}) const;
+  bool try_rule(const Rule& rule, const Part& part, const Question& question,
+                Matches matches) const;
+  Verdict first(const Question& question, Matches matches) const;
   Verdict check_subscription(std::string_view subscription,
                              const std::optional<Traits>& traits) const;
 
   bool everything_ = false;
-  bool has_conditions_ = false;
-  bool allows_rest_ = false;  // the verdict if no entry matches
+  bool allows_rest_ = false;  // the verdict if no rule matches
+  bool widens_ = false;       // some placeholder cannot be filled in
+  unsigned contents_ = 0;     // of all lists
   std::uint64_t version_;
   std::uint64_t serial_;
   std::uint64_t digest_ = 0;
   UserLimits limits_;
-  std::array<std::vector<Entry>, 3> entries_;  // by Action; the first match decides
+  std::vector<Part> parts_;  // the first with a match decides
+  std::string user_;         // empty unless a rule has its placeholder
+  std::string client_id_;    // likewise
 };
 using RightsRef = std::shared_ptr<const Rights>;
 

@@ -49,19 +49,17 @@ std::string_view add_limit(const std::vector<std::string_view>& words, UserLimit
                  : "the number is from 1 to 68719476736";
 }
 
-Result<std::vector<RuleSet>> parse_rules(std::string_view text, const std::string& origin,
-                                         bool is_new) {
+Result<RuleSet> parse_rules(std::string_view text, const std::string& origin, bool is_new) {
   if (pieces_of(text, '\n').empty())
     return Error{"a role needs a rule, such as \"allow publish sensors/%u/#\""};
-  std::vector<RuleSet> sets{{.dialect = Dialect::role}};
-  bool has_allowed = false;
+  RuleSet set{.dialect = Dialect::role};
   for (const std::string_view line : pieces_of(text, '\n')) {
     const auto wrong = [line](std::string_view why) {
       return Error{"the rule \"" + config::escaped(line) + "\": " + std::string(why)};
     };
     const std::vector<std::string_view> words = words_of(line);
     if (is_limit(line)) {
-      const std::string_view problem = add_limit(words, sets.front().limits);
+      const std::string_view problem = add_limit(words, set.limits);
       if (!problem.empty()) return wrong(problem);
       continue;
     }
@@ -70,11 +68,10 @@ Result<std::vector<RuleSet>> parse_rules(std::string_view text, const std::strin
     }
     const std::string filter(line.substr(words[2].data() - line.data()));
     if (words[1] == "client-id") {
-      const RuleSet as_rule{.publish = {{filter}}};
-      if (words[0] == "deny" || has_unknown_placeholder(filter) || depends_on_client(as_rule, "")) {
+      if (words[0] == "deny" || (placeholders_in(filter) & ~RuleList::kUser) != 0) {
         return wrong("write allow client-id PATTERN, with %u for the user and * for any text");
       }
-      sets.back().client_ids.push_back(filter);
+      set.client_ids.push_back(filter);
       continue;
     }
     const auto* action = std::ranges::find(kRoleActions, words[1], &RoleAction::name);
@@ -87,15 +84,11 @@ Result<std::vector<RuleSet>> parse_rules(std::string_view text, const std::strin
     std::string_view problem = rule_problem(filter, action->subscribe);
     if (problem.empty() && is_new) problem = placeholder_problem(filter, !action->literal);
     if (!problem.empty()) return wrong(problem);
-    // Begin a new set to keep the order. Within a set, a denying rule would override earlier
-    // allowing rules.
-    if (rule.deny && has_allowed) sets.push_back({.dialect = Dialect::role});
-    has_allowed = !rule.deny;
-    if (action->publish) sets.back().publish.push_back(rule);
-    if (action->subscribe) sets.back().subscribe.push_back(rule);
-    if (action->receive) sets.back().receive.push_back(rule);
+    if (action->publish) set.publish.push_back(rule);
+    if (action->subscribe) set.subscribe.push_back(rule);
+    if (action->receive) set.receive.push_back(rule);
   }
-  return sets;
+  return set;
 }
 
 }  // namespace
@@ -106,13 +99,11 @@ Status check_level_of_role(std::string_view text, std::uint32_t level) {
   return Error{rule_of(Feature::role_limits).refusal};
 }
 
-Result<std::vector<RuleSet>> parse_role(std::string_view text) {
-  return parse_rules(text, "", true);
-}
+Result<RuleSet> parse_role(std::string_view text) { return parse_rules(text, "", true); }
 
-std::vector<RuleSet> read_role(std::string_view name, std::string_view text) {
-  auto sets = parse_rules(text, "role " + std::string(name), false);
-  return sets ? std::move(*sets) : std::vector<RuleSet>();
+std::optional<RuleSet> read_role(std::string_view name, std::string_view text) {
+  auto set = parse_rules(text, "role " + std::string(name), false);
+  return set ? std::optional(std::move(*set)) : std::nullopt;
 }
 
 }  // namespace skald::auth

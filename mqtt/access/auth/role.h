@@ -5,8 +5,8 @@
 // Pure. The record of a role holds this text. docs/guides/users.md lists the actions.
 #pragma once
 
+#include <optional>
 #include <string_view>
-#include <vector>
 
 #include "config/base/result.h"
 #include "mqtt/access/auth/rights.h"
@@ -24,11 +24,10 @@ inline constexpr std::string_view kDelayedMessagesLimit = "delayed-messages";
 /// Fails if a cluster of this level must not store the text, because its older nodes would refuse
 /// the role's users.
 Status check_level_of_role(std::string_view text, std::uint32_t level);
-/// Parses the text of a new role into one or more rule sets. The error names the rule that is
-/// wrong.
-Result<std::vector<RuleSet>> parse_role(std::string_view text);
+/// Parses the text of a new role. The error names the rule that is wrong.
+Result<RuleSet> parse_role(std::string_view text);
 /// Parses the record of a role; the result is empty if it is unreadable. It tolerates wrong
 /// placeholders (rights.h says what they match), which records of level 1 may have.
-std::vector<RuleSet> read_role(std::string_view name, std::string_view text);
+std::optional<RuleSet> read_role(std::string_view name, std::string_view text);
 
 }  // namespace skald::auth

@@ -131,7 +131,7 @@ void RowRules::add_pattern(const json_t* entry, std::string_view action,
 
 void RowRules::add_filters(const SqlRows& rows, Action action) {
   RuleSet& set = rules(Dialect::skald).sets.back();
-  std::vector<Rule>* const lists[] = {&set.publish, &set.subscribe, &set.receive};
+  RuleList* const lists[] = {&set.publish, &set.subscribe, &set.receive};
   for (const SqlRows::Row& row : rows.rows) {
     if (row.empty() || !row[0]) continue;
     if (const std::string_view why = rule_problem(*row[0], true); why.empty()) {

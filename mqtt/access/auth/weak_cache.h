@@ -1,38 +1,30 @@
-// Finds an object by a key for as long as something else keeps the object alive.
+// Lets the holders of equal objects share one, for as long as any of them keeps it alive.
 //
-// Clients of one user share their rules by it. It has at most about twice as many entries as there
-// are live objects.
+// Clients share their rules by it. It has a fixed number of slots, so it does not grow with the
+// users. If another object has taken a slot, later holders share a second copy.
 #pragma once
 
-#include <absl/container/flat_hash_map.h>
-
-#include <algorithm>
 #include <memory>
-#include <string>
+#include <vector>
 
 namespace skald::auth {
 
 template <class T>
 class WeakCache {
  public:
-  /// Null if there is none.
-  std::shared_ptr<const T> find(const std::string& key) const {
-    const auto found = entries_.find(key);
-    return found == entries_.end() ? nullptr : found->second.lock();
-  }
-  void put(const std::string& key, const std::shared_ptr<const T>& object) {
-    if (entries_.size() >= sweep_at_) {
-      absl::erase_if(entries_, [](const auto& one) { return one.second.expired(); });
-      sweep_at_ = std::max(2 * entries_.size(), kLeast);
-    }
-    entries_[key] = object;
+  /// Returns an earlier object that equals `object`, or else that one.
+  std::shared_ptr<const T> share(std::size_t hash, std::shared_ptr<const T> object) {
+    slots_.resize(kSlots);
+    std::weak_ptr<const T>& slot = slots_[hash % kSlots];
+    if (auto same = slot.lock(); same && *same == *object) return same;
+    slot = object;
+    return object;
   }
 
  private:
-  static constexpr std::size_t kLeast = 64;
+  static constexpr std::size_t kSlots = 1024;
 
-  absl::flat_hash_map<std::string, std::weak_ptr<const T>> entries_;
-  std::size_t sweep_at_ = kLeast;
+  std::vector<std::weak_ptr<const T>> slots_;
 };
 
 }  // namespace skald::auth

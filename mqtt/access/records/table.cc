@@ -92,6 +92,21 @@ void Table::scan(std::string_view prefix, std::string_view from, const Visit& vi
   }
 }
 
+void Table::visit_changed(const Table& other,
+                          const std::function<bool(std::string_view)>& visit) const {
+  std::size_t at = 0;
+  const auto is_at = [&](const auto& page) {
+    return at < other.pages_.size() && other.pages_[at] == page;
+  };
+  for (const auto& page : pages_) {
+    if (!is_at(page)) at = other.page_of(page->key(0));
+    for (std::size_t i = 0; !is_at(page) && i < page->size(); ++i) {
+      if (other.find(page->key(i)) != page->value(i) && !visit(page->key(i))) return;
+    }
+    ++at;
+  }
+}
+
 bool Table::has_prefix(std::string_view prefix) const {
   bool found = false;
   scan(prefix, {}, [&found](std::string_view, std::string_view) {

@@ -74,12 +74,18 @@ class Table {
   std::string_view find(std::string_view key) const;
   /// Visits, in order, the records whose keys begin with `prefix` and are not below `from`.
   void scan(std::string_view prefix, std::string_view from, const Visit& visit) const;
+  /// Visits the keys whose values differ in `other`, or are missing there, until `visit` returns
+  /// false. It skips the pages that both tables share.
+  void visit_changed(const Table& other, const std::function<bool(std::string_view)>& visit) const;
   bool has_prefix(std::string_view prefix) const;
   /// Copies all records of a kind, by name. Use it only for kinds with few records.
   std::map<std::string, std::string> all(Kind kind) const;
   std::size_t count(Kind kind) const { return counts_[static_cast<std::size_t>(kind)]; }
   /// Requires: index < count(kind).
   std::string_view value_at(Kind kind, std::size_t index) const;
+
+  /// The cluster's level, as of these records; 0 if it is not known.
+  std::uint32_t level = 0;
 
  private:
   struct Page;
@@ -94,6 +100,9 @@ class Table {
 /// operator erases it, no client from another machine and no stored token is admitted.
 inline std::string unconfirmed_key() { return key_of(Kind::setting, "unconfirmed"); }
 inline bool is_unconfirmed(const Table& table) { return !table.find(unconfirmed_key()).empty(); }
+
+/// The setting that holds the role of users that have none (mqtt/access/auth/default_roles.h).
+inline std::string default_role_key() { return key_of(Kind::setting, "default_role"); }
 
 using TableRef = std::shared_ptr<const Table>;
 

@@ -25,6 +25,7 @@ class UserRates {
     const std::uint64_t now_us = now_ms * 1000;
     if (now_us >= sweep_us_) {
       absl::erase_if(full_at_us_, [now_us](const auto& one) { return one.second <= now_us; });
+      full_at_us_.rehash(0);
       sweep_us_ = now_us + kBurstUs;
     }
     std::uint64_t& full_at_us = full_at_us_[absl::HashOf(tenant, user)];

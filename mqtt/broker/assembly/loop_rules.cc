@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "mqtt/access/auth/bans.h"
+#include "mqtt/access/auth/concerned.h"
 #include "mqtt/access/auth/stored_user.h"
-#include "mqtt/access/records/state.h"
 #include "mqtt/broker/loop/changed_filter.h"
 #include "mqtt/broker/publishing/sparkplug.h"
 
@@ -15,7 +15,7 @@ namespace skald::broker {
 using session::Session;
 
 LoopRules::LoopRules(BrokerParts& parts) : parts_(parts) {
-  set_users(loop_.node.users);
+  set_users(loop_.node.users->with(loop_.node.users->records()));  // with roles of this thread
   take_options(loop_.node.options);
 }
 
@@ -30,9 +30,9 @@ void LoopRules::take_options(const config::Options& options) {
   parts_.attachments.set_foreign_session(options.auth.foreign_session);
 }
 
-void LoopRules::set_users(const auth::DirectoryRef& users) {
+void LoopRules::set_users(const auth::DirectoryRef& users, bool keeps_rights) {
   loop_.authority.set_directory(users);
-  loop_.rights.set_rules(users);
+  loop_.rights.set_rules(users, keeps_rights);
   parts_.tenant_limits.count_tenants();
   loop_.dispatch.authorize_inboxes(users->restricts() ? &loop_.rights : nullptr);
 }
@@ -62,13 +62,15 @@ void LoopRules::take_records() {
   if (!table) [[likely]]
     return;
   const auth::Directory& before = loop_.authority.directory();
-  // Recheck the connected clients after any change other than adding users. If clients can log in
-  // without being listed (by certificate, token or HTTP service), always recheck: a client may
-  // already be connected under the name of a new user.
-  has_news_ |= (before.admits_unlisted() &&
-                records::version_of(*table) != records::version_of(*before.records())) ||
-               records::revision_of(*table) != records::revision_of(*before.records());
-  set_users(before.with(table));
+  const auth::Concerned concerned = auth::concerned_by(*before.records(), *table);
+  has_news_ |= concerned.everybody;
+  set_users(before.with(table, !concerned.everybody), !concerned.everybody);
+  Connections& connections = parts_.connections;
+  for (const std::string& user : concerned.users) connections.doubt_user(user);
+  for (std::size_t i = 0; !concerned.client_ids.empty() && i < connections.size(); ++i) {
+    Connection& one = connections.at(i);
+    if (one.identity() && concerned.client_ids.contains(one.client_id())) connections.doubt(one);
+  }
   parts_.declared.follow_sinks();
   forget_ended_tenants(*table);
 }
@@ -114,6 +116,8 @@ void LoopRules::review_clients() {
   unreviewed_ = std::min(unreviewed_, connections.size());
   for (std::size_t left = std::min(unreviewed_, kClientsAtOnce); left > 0; --left)
     review(connections.at(--unreviewed_));
+  for (std::size_t left = kClientsAtOnce; left > 0 && connections.has_doubted(); --left)
+    review(connections.take_doubted());
 }
 
 void LoopRules::review(Connection& connection) {
@@ -129,7 +133,7 @@ auth::Explanation LoopRules::explain(const auth::IdentityRef& identity, auth::Ac
   };
   const auth::Directory& users = loop_.authority.directory();
   if (const char* why = users.why_barred(*identity, client_id)) return denied(why);
-  if (!users.knows(identity->tenant, identity->user)) return denied("it cannot log in");
+  if (!users.resolve(identity->tenant, identity->user).exists()) return denied("it cannot log in");
   if (auth::is_client_banned(*users.records(), identity->tenant, identity->user, client_id,
                              loop_.now_ms))
     return denied("it is banned");

@@ -1,5 +1,7 @@
 #include "mqtt/broker/connections/connections.h"
 
+#include <absl/hash/hash.h>
+
 #include <algorithm>
 #include <cstdint>
 #include <utility>
@@ -18,6 +20,7 @@ void Connections::add(Connection& session) {
   session.position = static_cast<std::uint32_t>(open_.size());
   open_.push_back(&session);
   counts_.emplace_back();
+  users_.emplace_back();
   set_placed(session, false);
 }
 
@@ -34,6 +37,30 @@ void Connections::limit_unplaced() {
   const std::uint64_t share = tenant::room_of(0, loop_.node.usage.free_connections());
   while (unplaced_.size() > std::max<std::uint64_t>(1, share / loop_.node.loops))
     unplaced_.begin()->second->displace();
+}
+
+void Connections::set_identity(Connection& connection, auth::IdentityRef identity) {
+  std::size_t& hash = users_[connection.position];
+  by_user_.erase({hash, &connection});
+  if (!identity->user.empty()) {
+    hash = absl::HashOf(std::string_view(identity->tenant + '/' + identity->user));
+    by_user_.emplace(hash, &connection);
+  }
+  connection.access().identity = std::move(identity);
+  connection.access().rights = nullptr;  // drop the rights of an earlier try
+}
+
+void Connections::doubt(Connection& connection) {
+  connection.access().rights = nullptr;
+  connection.session().set_restricted(true);
+  doubted_.emplace(connection.peer().number, &connection);
+}
+
+void Connections::doubt_user(std::string_view name) {
+  const std::size_t hash = absl::HashOf(name);
+  for (auto at = by_user_.lower_bound({hash, nullptr}); at != by_user_.end() && at->first == hash;
+       ++at)
+    doubt(*at->second);
 }
 
 void Connections::rest(Connection& session) {
@@ -75,6 +102,9 @@ void Connections::end_closed() {
     open_.pop_back();
     ending_ = std::exchange(counts_[gone->position], ClientCounts(counts_.back()));
     counts_.pop_back();
+    by_user_.erase({std::exchange(users_[gone->position], auto(users_.back())), gone});
+    users_.pop_back();
+    doubted_.erase({gone->peer().number, gone});
     gone->position = kEnding;
     gone->end();
   }

@@ -5,6 +5,8 @@
 // end_closed(), when no caller can still be using it. Until then it accepts no messages.
 #pragma once
 
+#include <absl/container/btree_set.h>
+
 #include <algorithm>
 #include <cstddef>
 #include <memory>
@@ -39,6 +41,16 @@ class Connections {
   /// beyond its share, because a new socket, which may be any tenant's, cannot be judged earlier.
   void limit_unplaced();
 
+  /// Gives the connection its identity, after which its tenant and user do not change.
+  void set_identity(Connection& connection, auth::IdentityRef identity);
+  /// Drops the rights of a client, and checks each of its messages until it is reviewed.
+  void doubt(Connection& connection);
+  /// Calls doubt() for the clients of "tenant/user".
+  void doubt_user(std::string_view name);
+  bool has_doubted() const { return !doubted_.empty(); }
+  /// Requires: has_doubted().
+  Connection& take_doubted() { return *doubted_.extract(doubted_.begin()).value().second; }
+
   /// Calls Connection::on_timer() for each timer that is due.
   void advance_wheel();
   /// Calls Connection::rested() on each resting connection.
@@ -70,9 +82,12 @@ class Connections {
   const std::unique_ptr<char[]> read_buffer_;
   std::vector<Connection*> open_;     // by Connection::position
   std::vector<ClientCounts> counts_;  // likewise
+  std::vector<std::size_t> users_;    // likewise: its key in by_user_
   ClientCounts ending_;
   std::vector<Connection*> closed_;
-  std::set<std::pair<std::uint64_t, Connection*>> unplaced_;  // by Peer::number
+  std::set<std::pair<std::uint64_t, Connection*>> unplaced_;      // by Peer::number
+  std::set<std::pair<std::uint64_t, Connection*>> doubted_;       // likewise
+  absl::btree_set<std::pair<std::size_t, Connection*>> by_user_;  // by a hash of "tenant/user"
   std::vector<Connection*> resting_;  // paused connections, which wake_rested() tries to resume
 };
 

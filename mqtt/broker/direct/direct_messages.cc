@@ -4,6 +4,7 @@
 
 #include "config/base/coding.h"
 #include "mqtt/broker/connections/connection.h"
+#include "mqtt/broker/session/correlations.h"
 
 namespace skald::broker {
 
@@ -11,18 +12,7 @@ namespace {
 
 using Fate = inbox::Receipt::Outcome;
 using codec::Property;
-
-/// Finds a text or binary property among those that a publish forwards.
-std::optional<std::string_view> find_property(std::string_view properties, Property wanted) {
-  for (Reader reader(properties); !reader.rest().empty();) {
-    const auto id = static_cast<Property>(reader.u8());
-    const std::string_view value =
-        reader.raw(id == Property::payload_format_indicator ? 1 : reader.be16());
-    if (id == wanted) return value;
-    if (id == Property::user_property) reader.raw(reader.be16());
-  }
-  return std::nullopt;
-}
+using session::find_property;
 
 }  // namespace
 
@@ -78,6 +68,7 @@ std::optional<Fate> DirectMessages::send_one(Connection& client,
   if (const auto* all = session.subscriptions()) {
     for (const auto& [filter, one] : *all) match.add(filter, one.options, one.id);
   }
+  match.qos = session.allowed_qos(message->topic(), match.qos);
   if (match.qos == codec::QoS::at_most_once) return Fate::no_subscription;
   mqtt::PublicationView view = mqtt::PublicationView::of(message);
   const Offer judged = session.judge_read(view, 0, loop_.now_ms);

@@ -141,6 +141,12 @@ std::uint64_t LoopAuthority::look_up(const auth::IdentityRef& who, const std::st
   return token;
 }
 
+void LoopAuthority::read(auth::Lookup lookup, OnRows done) {
+  waiting_[++last_token_].on_rows = std::move(done);
+  loop_.ready.logins.push_back({.id = id_of(last_token_),
+                                .lookup = std::make_shared<const auth::Lookup>(std::move(lookup))});
+}
+
 std::optional<mqtt::TimeMs> LoopAuthority::refresh_due_ms(const auth::Identity& who) const {
   // If the queries are gone, why_barred() closes the client.
   if (!who.lookup || !directory().database()) return std::nullopt;
@@ -168,13 +174,13 @@ auth::ConnectVerdict LoopAuthority::verdict_on_rows(const Waiting& asked,
   return {ReasonCode::success, auth::with_lookup(*asked.identity, lookup, asked.identity->given)};
 }
 
-/// A whole fleet may have one user with thousands of rows, so its clients must share them.
+/// A whole fleet may have the same thousands of rules, so its clients must share them.
 void LoopAuthority::share_rules(auth::IdentityRef& identity) {
-  if (!identity->given) return;
-  const std::string key = identity->tenant + '/' + identity->user;
-  const auth::GivenRulesRef same = rules_by_user_.find(key);
+  if (!identity || !identity->given) return;
+  std::uint64_t hash = 0;
+  for (const auth::RuleSet& set : identity->given->sets) hash += set.digest();
+  const auth::GivenRulesRef same = given_rules_.share(hash, identity->given);
   if (same == identity->given) return;
-  if (!same || *same != *identity->given) return rules_by_user_.put(key, identity->given);
   const auto copy = std::make_shared<auth::Identity>(*identity);
   copy->given = same;
   identity = copy;
@@ -253,7 +259,7 @@ const char* LoopAuthority::why_barred(const auth::Identity& who, std::string_vie
 
 bool LoopAuthority::must_end_old_credential(const auth::Identity& identity) {
   constexpr std::size_t kRenewedMax = 256;
-  const auto user = directory().stored_user(identity.tenant, identity.user);
+  const auto user = directory().resolve(identity.tenant, identity.user).stored;
   if (!user || user->old_until_ms <= loop_.now_ms || user->keeps_old_until_end ||
       auth::credential_of(user->credential()) != identity.credential)
     return false;
@@ -268,7 +274,7 @@ void LoopAuthority::tick() {
     if (table.find(key) != record) continue;
     auth::StoredUser user = auth::StoredUser::decode(record);
     user.end_old();
-    auth::replace_user(table, key, user.encode(kOldestLevel), loop_.ready.renewed_users);
+    auth::replace_user(table, key, user.encode(kOldestLevel), loop_.ready.other_records);
   }
 }
 
@@ -286,6 +292,11 @@ void LoopAuthority::on_verdict(const CredentialVerdict& verdict) {
   if (found == waiting_.end()) return;
   const Waiting asked = std::move(found->second);
   waiting_.erase(found);
+  if (asked.on_rows)
+    return asked.on_rows(verdict.found ? *verdict.found
+                                       : auth::LookupResult{auth::LookupResult::failed, "sql_url"});
+  if (verdict.found && asked.lookup->is_refresh)
+    on_refresh(*asked.identity, *asked.lookup, *verdict.found);
   if (verdict.found || (asked.lookup && !asked.lookup->tries_password()))
     return asked.done(verdict_on_rows(asked, verdict));
   auth::ConnectVerdict answer = verdict_of(verdict.result);
@@ -311,7 +322,8 @@ void LoopAuthority::on_login_verdict(const LoginVerdict& result) {
         asked.done);
     return;
   }
-  const auth::ConnectVerdict verdict = directory().verdict_on(result.answer);
+  auth::ConnectVerdict verdict = directory().verdict_on(result.answer);
+  share_rules(verdict.identity);
   if (result.answer.result == auth::ServiceResult::allow && !verdict.identity) {
     ++loop_.ready.failed_logins;
   }

@@ -48,6 +48,12 @@ class LoopAuthority final : public auth::Authority {
   /// question, as on_connect() does. A refresh without an answer succeeds, with the old rules.
   std::uint64_t look_up(const auth::IdentityRef& who, const std::string& client_id,
                         const Peer& peer, OnConnect done);
+  using OnRows = std::function<void(const auth::LookupResult&)>;
+  /// Makes a lookup without a client. Requires: it is a refresh.
+  void read(auth::Lookup lookup, OnRows done);
+  /// Sees the result of each refresh of a connected client, before that client does.
+  std::function<void(const auth::Identity&, const auth::Lookup&, const auth::LookupResult&)>
+      on_refresh;
   /// The time of the client's next refresh; absent if it needs none.
   std::optional<mqtt::TimeMs> refresh_due_ms(const auth::Identity& who) const;
 
@@ -84,6 +90,7 @@ class LoopAuthority final : public auth::Authority {
     std::unique_ptr<Login> login{};
     std::unique_ptr<auth::ScramLogin> exchange{};
     auth::LookupRef lookup{};
+    OnRows on_rows{};  // in place of `done`
   };
 
   bool ask(std::uint64_t token, const codec::Connect& connect, const auth::Origin& origin,
@@ -97,9 +104,9 @@ class LoopAuthority final : public auth::Authority {
 
   const Loop loop_;
   auth::DirectoryRef directory_;
-  auth::KeyDigests issuer_keys_;  // at `auth.token_jwks_url`; empty: not known
+  std::optional<auth::KeyDigests> issuer_keys_;  // at `auth.token_jwks_url`; absent: not known
   auth::ScramLibrary scram_;
-  auth::WeakCache<auth::GivenRules> rules_by_user_;  // those from the database
+  auth::WeakCache<auth::GivenRules> given_rules_;
   absl::flat_hash_map<std::uint64_t, Waiting> waiting_;
   // The records that wait for that tick, by key: at most 256. Other clients try again.
   std::map<std::string, std::string> renewed_;

@@ -53,8 +53,8 @@ LoopRights::LoopRights(const Loop& loop) : loop_(loop) {
   authorizer_.set_directory(loop.node.users);
 }
 
-void LoopRights::set_rules(auth::DirectoryRef directory) {
-  authorizer_.set_directory(std::move(directory));
+void LoopRights::set_rules(auth::DirectoryRef directory, bool keeps_rights) {
+  authorizer_.set_directory(std::move(directory), keeps_rights);
 }
 
 void LoopRights::take(LoopClient& client) {
@@ -297,6 +297,14 @@ Decision LoopRights::decide_delivery(const session::Session& session, std::strin
   return decision;
 }
 
+codec::QoS LoopRights::limit_qos(const session::Session& session, std::string_view topic,
+                                 std::string_view group, codec::QoS qos) {
+  auth::Access& access = LoopClient::of(session).access();
+  if (!group.empty())
+    qos = authorizer_.limit(access, Action::subscribe, session.client_id(), group, qos);
+  return authorizer_.limit(access, Action::receive, session.client_id(), topic, qos);
+}
+
 Decision LoopRights::decide_will(LoopClient& client, std::function<void(bool)> done) {
   const auth::TopicUse will{.topic = client.will->topic, .renewal = true};
   auth::Access access = client.access();
@@ -312,6 +320,7 @@ Decision LoopRights::decide_will(LoopClient& client, std::function<void(bool)> d
   auto wake = [this, id, access, client_id = client.client_id(), will, was_allowed,
                done = std::move(done)]() mutable {
     requesters_.erase(id);
+    access.rights = nullptr;  // a change of its user has not reached this copy
     const Decision decision = decide(access, Action::publish, client_id, will.topic);
     done(decision == Decision::unknown ? was_allowed : decision == Decision::allowed);
   };

@@ -48,7 +48,8 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
 
   explicit LoopRights(const Loop& loop);
 
-  void set_rules(auth::DirectoryRef directory);
+  /// See auth::Authorizer::set_directory().
+  void set_rules(auth::DirectoryRef directory, bool keeps_rights);
   void set_bridges(const std::vector<config::BridgeOptions>& bridges) {
     bridge_states_.set(bridges);
   }
@@ -118,6 +119,8 @@ class LoopRights final : public session::ReceiveRights, public dispatch::InboxRi
   /// Requires: Access::service is set.
   Wait await(LoopClient& client, std::span<const auth::TopicUse> uses);
   auth::Decision decide_delivery(const session::Session& session, std::string_view topic) override;
+  codec::QoS limit_qos(const session::Session& session, std::string_view topic,
+                       std::string_view group, codec::QoS qos) override;
   void report_withheld(const session::Session& session, std::string_view topic) override;
 
   /// Checks whether the will of a closed connection may be published. If the result is `unknown`,

@@ -90,8 +90,9 @@ Session::Offer Consumer::judge(std::uint64_t claim, mqtt::PublicationView& publi
 bool Consumer::send_one(session::WireForms& forms, std::uint64_t claim,
                         mqtt::PublicationView& publication) {
   const auto& [options, id] = subscription_.granted;
+  const QoS qos = std::min(publication.info.qos, options.qos);  // [MQTT-4.8.2-3]
   const session::Delivery delivery{
-      .granted = std::min(publication.info.qos, options.qos),  // [MQTT-4.8.2-3]
+      .granted = session_.allowed_qos(publication.topic, qos, subscription_.filter),
       .retain = options.retain_as_published && publication.info.retain,
       .subscription_ids = {&id, id == 0 ? 0U : 1U},
       .group = &group_};

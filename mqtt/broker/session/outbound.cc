@@ -7,6 +7,7 @@
 
 #include "config/base/assert.h"
 #include "config/problems/kinds.h"
+#include "mqtt/broker/session/correlations.h"
 #include "mqtt/broker/session/persistent.h"
 #include "mqtt/broker/session/session.h"
 #include "mqtt/broker/trace/event.h"
@@ -165,7 +166,8 @@ Session::Outcome Session::deliver(WireForms& forms, const Delivery& delivery) {
     lose(kExpired, forms.publication());  // [MQTT-3.3.2-5]
     return Outcome::dropped;
   }
-  const QoS qos = std::min(forms.publication().info.qos, delivery.granted);
+  const QoS qos = allowed_qos(forms.publication().topic,
+                              std::min(forms.publication().info.qos, delivery.granted));
   const auth::Decision right = right_to(forms.publication().topic);
   if (right == auth::Decision::denied) [[unlikely]] {
     lose(kNotAuthorized, forms.publication());
@@ -238,10 +240,21 @@ void Session::lose(const Loss& why, const trace::Message& message) {
   tell_tracer({.what = trace::What::dropped, .message = message, .reason = why.words});
 }
 
+/// True if a message with these properties must pass correlations_, which then exists.
+inline bool Session::is_correlated(std::string_view properties) {
+  if (properties.empty() || !is_v5() ||
+      !(find_property(properties, codec::Property::correlation_data) ||
+        find_property(properties, codec::Property::response_topic)))
+    return false;
+  if (!correlations_) correlations_ = std::make_unique<Correlations>();
+  return true;
+}
+
 /// Writes one PUBLISH. Returns false if it exceeds the client's Maximum Packet Size
 /// [MQTT-3.1.2-24].
 bool Session::send(WireForms& forms, const Delivery& delivery, QoS qos, std::uint16_t packet_id) {
-  if (is_mounted_ || (is_v5() && (alias_maximum_out_ > 0 || !delivery.subscription_ids.empty()))) {
+  if (is_mounted_ || (is_v5() && (alias_maximum_out_ > 0 || !delivery.subscription_ids.empty())) ||
+      is_correlated(forms.publication().properties)) {
     return send_special(forms, delivery, qos, packet_id);
   }
   const WireForms::Form& form = forms.get(is_v5(), packet_id != 0);
@@ -259,7 +272,7 @@ bool Session::send(WireForms& forms, const Delivery& delivery, QoS qos, std::uin
 }
 
 /// Like send(), but adds this receiver's own fields: subscription identifiers and topic alias.
-/// It also removes the mount point.
+/// It also removes the mount point, and keeps commands apart from other requests.
 bool Session::send_special(WireForms& forms, const Delivery& delivery, QoS qos,
                            std::uint16_t packet_id) {
   mqtt::PublicationView& publication = forms.publication();
@@ -273,6 +286,10 @@ bool Session::send_special(WireForms& forms, const Delivery& delivery, QoS qos,
       .dup = delivery.dup,
       .retain = delivery.retain,
   };
+  std::string properties;
+  if (is_correlated(publication.properties))
+    properties = correlations_->to_send(publication, forms.now_ms());
+  if (!properties.empty()) head.forward_properties = properties;
   const std::size_t payload = publication.payload.size();
   if (alias_maximum_out_ > 0) use_alias(head, payload);
   if (codec::publish_size(head, payload, version_) > maximum_packet_size_) {
@@ -366,18 +383,18 @@ void Session::pump(mqtt::TimeMs now_ms) {
       if (right == auth::Decision::unknown) return;
       lose(kNotAuthorized, *next.publication);
     } else {
-      const std::uint16_t packet_id = has_id ? take_own_slot(next.qos) : 0;
-      if (has_id && packet_id == 0) {
+      const QoS qos = allowed_qos(next.publication->topic(), next.qos);
+      const std::uint16_t packet_id = qos != QoS::at_most_once ? take_own_slot(qos) : 0;
+      if (qos != QoS::at_most_once && packet_id == 0) {
         is_shut = true;
         continue;
       }
       mqtt::PublicationView publication = mqtt::PublicationView::of(next.publication);
       workspace_->queue_forms.reset(publication, now_ms);
       const Delivery delivery{
-          .granted = next.qos, .retain = next.retain, .subscription_ids = next.subscription_ids};
-      if (!send(workspace_->queue_forms, delivery, next.qos, packet_id)) {
-        if (has_id) window_.release(packet_id);
-      }
+          .granted = qos, .retain = next.retain, .subscription_ids = next.subscription_ids};
+      if (!send(workspace_->queue_forms, delivery, qos, packet_id) && packet_id != 0)
+        window_.release(packet_id);
     }
     queue_->pop(!has_id);
   }

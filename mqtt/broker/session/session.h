@@ -47,6 +47,7 @@ struct Message;
 
 namespace skald::session {
 
+class Correlations;
 struct Persistent;
 class SentMark;
 
@@ -510,12 +511,22 @@ class Session {
     return !restricted_ ||
            workspace_->receive_rights->decide_delivery(*this, topic) != auth::Decision::denied;
   }
+  /// Lowers `qos` to the highest with which the client may subscribe to this topic now, and to
+  /// `group`, a shared subscription or a stream. Its rights may have changed since its SUBSCRIBE.
+  codec::QoS allowed_qos(std::string_view topic, codec::QoS qos,
+                         std::string_view group = {}) const {
+    if (!restricted_ || qos == codec::QoS::at_most_once) [[likely]]
+      return qos;
+    return workspace_->receive_rights->limit_qos(*this, topic, group, qos);
+  }
   /// True while a client or topic is traced on this loop; then report events with tell_tracer().
   bool is_traced() const { return workspace_->tracer != nullptr; }
   /// Fills in the event's tenant and client, and passes it to the tracer. Requires: is_traced().
   void tell_tracer(trace::Event event) const;
   /// The number of messages sent since the last call.
   std::uint32_t take_sent() { return std::exchange(sent_, 0); }
+  /// Null until the client is sent a Response Topic or Correlation Data.
+  const Correlations* correlations() const { return correlations_.get(); }
   bool has_published() const { return has_published_; }
   /// True if the client owes acks, which may be stuck in its input behind blocked publishes.
   bool awaits_acks() const;
@@ -652,6 +663,7 @@ class Session {
   bool send(WireForms& forms, const Delivery& delivery, codec::QoS qos, std::uint16_t packet_id);
   bool send_special(WireForms& forms, const Delivery& delivery, codec::QoS qos,
                     std::uint16_t packet_id);
+  bool is_correlated(std::string_view properties);
   void use_alias(codec::PublishHead& head, std::size_t payload);
   void count_delivery(const mqtt::PublicationView& publication, const Delivery& delivery,
                       codec::QoS qos, std::uint16_t packet_id);
@@ -741,6 +753,7 @@ class Session {
   std::uint32_t expiry_s_ = 0;           // 0: ends with the connection
   PacketIdSet received_;  // ids of incoming QoS 2 publishes that await PUBREL [MQTT-4.3.3-10]
   std::unique_ptr<Aliases> aliases_;
+  std::unique_ptr<Correlations> correlations_;
   std::unique_ptr<codec::Connect> connect_;
   std::unique_ptr<Subscriptions> subscriptions_;
   std::string client_id_;

@@ -142,18 +142,25 @@ Stored Session::send_stored(WireForms& forms, const Delivery& delivery, Seq seq)
   if (!may_write(Source::own, stored_output_bytes()) || !out.has_room(seq) ||
       (scheduler_ && !may_take_slot(Source::own)))
     return Stored::no_room;
+  // An exchange of QoS 2 that may have begun must be completed, because the client holds its id.
+  const QoS qos = repeated && delivery.granted == QoS::exactly_once
+                      ? delivery.granted
+                      : allowed_qos(forms.publication().topic, delivery.granted);
+  const bool has_id = qos != QoS::at_most_once;
   Delivery repeatable = delivery;
-  repeatable.dup = repeated;
-  if (!send(forms, repeatable, delivery.granted, StoredFlow::packet_id(seq)))
+  repeatable.dup = repeated && has_id;
+  if (!send(forms, repeatable, qos, has_id ? StoredFlow::packet_id(seq) : std::uint16_t{0}))
     return finish_unsent(seq, inbox::Receipt::Outcome::too_large);
   if (inbox::is_direct(info)) persistent_->last_direct = seq;
   if (delivery.retain && feeding_ != Feeding::none)
     fed_bytes_ = static_cast<std::uint32_t>(output_.size());
-  out.sent(seq, delivery.granted, forms.now_ms());
-  if (scheduler_) {
-    scheduler_->took_slot(Source::own);
-    scheduler_->wrote(Source::own, forms.publication().size_bytes());
+  if (scheduler_) scheduler_->wrote(Source::own, forms.publication().size_bytes());
+  if (!has_id) {
+    persistent_->has_urgent_finish = true;  // otherwise a new connection would get it again
+    return finish_unsent(seq, inbox::Receipt::Outcome::in_doubt);
   }
+  out.sent(seq, qos, forms.now_ms());
+  if (scheduler_) scheduler_->took_slot(Source::own);
   return Stored::sent;
 }
 

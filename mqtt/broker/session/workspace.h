@@ -73,6 +73,11 @@ class ReceiveRights {
   /// If this returns `unknown`, the session should ask again after Session::rights_known() is
   /// called.
   virtual auth::Decision decide_delivery(const Session& session, std::string_view topic) = 0;
+  /// See Session::allowed_qos().
+  virtual codec::QoS limit_qos(const Session&, std::string_view /*topic*/,
+                               std::string_view /*group*/, codec::QoS qos) {
+    return qos;
+  }
   /// Tells that a stored message of QoS 1 or 2 is dropped, because decide_delivery() has denied it.
   virtual void report_withheld(const Session& session, std::string_view topic) = 0;
   /// Tells that an MQTT 3 client has published to a reserved topic with QoS 1 or 2. Returns true if

@@ -80,7 +80,8 @@ bool StreamReader::is_within_rate() {
 /// Returns false if the message has to wait.
 bool StreamReader::send_one(session::WireForms& forms, stream::Cursor& cursor) {
   const auto& [options, id] = granted_;
-  const codec::QoS qos = std::min(cursor.front().info.qos, options.qos);
+  const codec::QoS qos = session_.allowed_qos(
+      cursor.front().topic, std::min(cursor.front().info.qos, options.qos), filter_);
   if (!session_.request_turn(session::Source::streams, qos)) return false;
   mqtt::PublicationView message = cursor.front();
   message.tenant = session_.tenant();

@@ -101,7 +101,7 @@ class LoginWalk {
       return step("user", true, "no passwords are set up, so it is anonymous; see --by");
     const auth::Claims named = auth::claims_of_login(*connect_.user_name);
     const std::string tenant = named.tenant.value_or(std::string(auth::kDefaultTenant));
-    if (!who_ && !users_.hides_row(tenant, named.user))
+    if (!who_ && !users_.resolve(tenant, named.user).hides_row)
       return step("user", false, "no file and no stored user has a password for it; see --by");
     const auth::Account* account = users_.by_login(*connect_.user_name);
     step("user", true, account != nullptr ? "it is at " + account->origin : "it is a stored user");
@@ -187,8 +187,7 @@ class LoginWalk {
     bool allows_rest = false;
     for (const auth::RuleSet* set : policy.sets) {
       allows_rest |= set->everything;
-      const std::vector<auth::Rule>* const lists[] = {&set->publish, &set->subscribe,
-                                                      &set->receive};
+      const auth::RuleList* const lists[] = {&set->publish, &set->subscribe, &set->receive};
       for (std::size_t action = 0; action < std::size(lists); ++action) {
         for (const auth::Rule& rule : *lists[action]) {
           // See auth::Rights::check().

@@ -45,7 +45,7 @@ BOOST_AUTO_TEST_CASE(the_stored_session_of_a_bridge_keeps_its_rights) {
   const DirectoryRef users = directory_of({.accounts = {account("bob")}});
   // The name must not change, because existing data directories store it.
   BOOST_TEST(own_identity(ClientKind::bridge, "")->user == "$bridge");
-  BOOST_TEST(users->knows("default", "$bridge"));
+  BOOST_TEST(users->resolve("default", "$bridge").exists());
   const std::vector<const RuleSet*> rules =
       users->policy_of(stored_identity("default", "$bridge")).sets;
   BOOST_TEST((rules.size() == 1 && rules.front()->everything));
@@ -98,8 +98,8 @@ BOOST_AUTO_TEST_CASE(a_listener_may_let_anonymous_clients_in) {
   const Admission got = ask(*users, at(config::Anonymous::always), "bob", "x");
   BOOST_REQUIRE((got.outcome == Admission::Outcome::admit));
   BOOST_TEST(got.identity->user == "");
-  BOOST_TEST(users->knows("default", ""));
-  BOOST_TEST(!directory_of({.accounts = {account("bob")}})->knows("default", ""));
+  BOOST_TEST(users->resolve("default", "").exists());
+  BOOST_TEST(!directory_of({.accounts = {account("bob")}})->resolve("default", "").exists());
 }
 
 /// A login with an empty password is refused, even if a password file holds its hash.
@@ -134,7 +134,7 @@ BOOST_AUTO_TEST_CASE(users_of_certificates) {
     BOOST_REQUIRE((got.outcome == Admission::Outcome::admit));
     BOOST_TEST(got.identity->tenant == (std::string(name) == "t/dev" ? "t" : "default"));
     BOOST_TEST(!directory->is_stale(*got.identity, false));
-    BOOST_TEST(directory->knows(got.identity->tenant, got.identity->user));
+    BOOST_TEST(directory->resolve(got.identity->tenant, got.identity->user).exists());
     const bool listed = std::string(name).ends_with("dev") && std::string(name) != "t/dev";
     BOOST_TEST(directory->policy_of(*got.identity).sets.size() == (listed ? 2U : 1U), name);
   }
@@ -378,7 +378,7 @@ BOOST_AUTO_TEST_CASE(where_users_are_meant_nobody_comes_in_without_being_one) {
 
 BOOST_AUTO_TEST_CASE(acl_lines_find_their_user_in_either_spelling) {
   const auto lines = [](const char* place, const char* filter) {
-    const std::vector<Rule> rules{{filter, true}};
+    const RuleList rules{{filter, true}};
     return AccessList::User{place, {.publish = rules, .subscribe = rules, .receive = rules}};
   };
   AccessList list;
@@ -414,13 +414,13 @@ BOOST_AUTO_TEST_CASE(a_client_with_a_wildcard_does_not_share_its_users_rights) {
   Authorizer authorizer;
   authorizer.set_directory(directory_of({.accounts = {account("bob")}, .access_list = list}));
   const IdentityRef bob = authorizer.directory()->by_login("bob")->identity;
-  for (const bool again : {false, true}) {
-    Access plain{bob, nullptr};
-    Access wild{bob, nullptr};
-    BOOST_TEST(allows(authorizer, plain, Action::publish, "c1", "all"));
-    BOOST_TEST(!allows(authorizer, wild, Action::publish, "c+", "all"));
-    BOOST_TEST(authorizer.counters().compiled == (again ? 3U : 2U));
-  }
+  Access plain{bob, nullptr};
+  Access wild{bob, nullptr};
+  Access later{bob, nullptr};
+  BOOST_TEST(allows(authorizer, plain, Action::publish, "c1", "all"));
+  BOOST_TEST(!allows(authorizer, wild, Action::publish, "c+", "all"));
+  BOOST_TEST(allows(authorizer, later, Action::publish, "c2", "all"));
+  BOOST_TEST(plain.rights != wild.rights);
 }
 
 }  // namespace

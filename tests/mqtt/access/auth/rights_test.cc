@@ -49,11 +49,9 @@ BOOST_AUTO_TEST_CASE(filters_that_cover_or_overlap) {
 }
 
 bool role_allows(std::string_view text, Action action, std::string_view topic) {
-  const std::vector<RuleSet> sets = read_role("r", text);
-  BOOST_REQUIRE(!sets.empty());
-  std::vector<const RuleSet*> rules;
-  for (const RuleSet& set : sets) rules.push_back(&set);
-  return Rights(rules, "bob", "c1", 1, 1).allows(action, topic);
+  const std::optional<RuleSet> set = read_role("r", text);
+  BOOST_REQUIRE(set.has_value());
+  return compiled(*set).allows(action, topic);
 }
 
 BOOST_AUTO_TEST_CASE(group_rules_hold_under_every_spelling) {

@@ -6,6 +6,7 @@
 #include "mqtt/access/auth/account_editor.h"
 #include "mqtt/access/auth/admission.h"
 #include "mqtt/access/auth/authorizer.h"
+#include "mqtt/access/auth/concerned.h"
 #include "mqtt/access/records/state.h"
 #include "tests/mqtt/broker/world.h"
 
@@ -127,6 +128,34 @@ BOOST_FIXTURE_TEST_CASE(the_digest_of_rights_ignores_changes_for_others, Fixture
   BOOST_TEST(digest() == before);
   apply({{key_of(Kind::role, "own"), "deny all a"}});
   BOOST_TEST(digest() != before);
+}
+
+BOOST_FIXTURE_TEST_CASE(a_change_concerns_only_the_clients_that_it_names, Fixture) {
+  const auto concerned = [&](Changes changes) {
+    const Table before = state.table();
+    BOOST_REQUIRE(apply(std::move(changes)) == Verdict::done);
+    const auth::Concerned found = auth::concerned_by(before, state.table());
+    std::string names;
+    for (const std::string& user : found.users) names += "user " + user;
+    for (const std::string& id : found.client_ids) names += "client " + id;
+    return found.everybody ? "everybody" : names;
+  };
+  BOOST_TEST(concerned({{key_of(Kind::role, "first"), "allow all a"}}) == "everybody");
+  BOOST_TEST(concerned(set_bob({.login = "eve", .roles = "first"})) == "everybody");
+  for (int i = 0; i < 300; ++i) {  // fills several pages
+    const std::string name = "u" + std::to_string(i * 7 % 300);
+    BOOST_TEST(concerned(set_bob({.login = name, .roles = "first"})) == "user default/" + name);
+  }
+  BOOST_TEST(concerned({{key_of(Kind::role, "second"), "allow all b"}}) == "");
+  BOOST_TEST(concerned(set_bob({.login = "u7", .roles = "second"})) == "user default/u7");
+  BOOST_TEST(concerned({{auth::stored_user_key("default", "u8")}}) == "user default/u8");
+  BOOST_TEST(concerned({ban_of({0, "user", "default", "u9"})}) == "user default/u9");
+  BOOST_TEST(concerned({ban_of({0, "client", "default", "a/b"})}) == "client a/b");
+  BOOST_TEST(concerned({{key_of(Kind::listed, "owner/default/u1"), "x"}}) == "");
+  BOOST_TEST(concerned({ban_of({0, "address", "", "192.0.2.1"})}) == "everybody");
+  BOOST_TEST(concerned({{key_of(Kind::role, "second"), "allow all c"}}) == "everybody");
+  BOOST_TEST(concerned({{key_of(Kind::role, "second")}}) == "everybody");
+  BOOST_TEST(concerned({{key_of(Kind::tenant, "default"), "disabled"}}) == "everybody");
 }
 
 BOOST_FIXTURE_TEST_CASE(the_deletion_of_the_last_user_opens_nothing, Fixture) {
