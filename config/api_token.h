@@ -47,11 +47,6 @@ struct ApiToken {
   }
 };
 
-/// The warning for a token of one tenant while `[admin] public_metrics` is true.
-inline constexpr const char* kMetricsArePublic =
-    "/metrics shows all tenants to everybody who reaches the port; set [admin] public_metrics = "
-    "false";
-
 constexpr std::string_view name_of(Role role) { return kRoleNames[static_cast<std::size_t>(role)]; }
 
 Result<ApiToken> read_api_token(std::string_view entry);

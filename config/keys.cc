@@ -287,7 +287,9 @@ constexpr Key kKeys[] = {
   {"auth", "token_issuer", in<kAuth, &A::token_issuer>, 0, 1024, "",
    "required issuer (`iss`) of tokens; empty = any", {}, kReload},
   {"auth", "token_audience", in<kAuth, &A::token_audience>, 0, 1024, "",
-   "required audience (`aud`) of tokens; empty = any", {}, kReload},
+   "required audience (`aud`) of tokens; empty = they must have none", {}, kReload},
+  {"auth", "token_any_audience", in<kAuth, &A::token_any_audience>, 0, 1, "",
+   "without `token_audience`, accept tokens that were issued for any service", {}, kReload},
   {"auth", "token_user", in<kAuth, &A::token_user>, 1, 255, "",
    "claim with the name of the user", {}, kReload},
   {"auth", "token_tenant", in<kAuth, &A::token_tenant>, 1, 255, "",
@@ -347,7 +349,7 @@ constexpr Key kKeys[] = {
    "how often the rows of each connected client are read again", {}, kReload},
 
   {"admin", "bind", in<kAdmin, &D::bind>, 1, 64, "",
-   "address of the HTTP endpoint; `/metrics`, `/livez` and `/readyz` ask for no password", {}},
+   "address of the HTTP endpoint; `/livez` and `/readyz` need no token", {}},
   {"admin", "port", in<kAdmin, &D::port>, 0, 65535, "",
    "TCP port of the page for operators, its API, `/metrics`, `/livez` and `/readyz`; 0 = no HTTP "
    "endpoint", {}},
@@ -382,7 +384,10 @@ constexpr Key kKeys[] = {
   {"admin", "origins", in<kAdmin, &D::origins>, 0, 100, "https://host:port",
    "web sites whose pages may call the API with a token (CORS); empty = none", {}, kReload},
   {"admin", "public_metrics", in<kAdmin, &D::public_metrics>, 0, 1, "",
-   "`/metrics` needs no token; if false, it needs one that may read all tenants", {}},
+   "`/metrics` needs no token; if false, it needs one that may read all tenants; if unset, it "
+   "needs one as soon as there are two tenants", {}},
+  {"admin", "trusted_network", in<kAdmin, &D::trusted_network>, 0, 1, "",
+   "without `certificate_file`, take tokens and logins from other machines, in clear text", {}},
   {"admin", "sys_interval_s", in<kAdmin, &D::sys_interval_s>, 0, 3600, "s",
    "how often `$SYS/broker/...` topics are updated; 0 = no such topics", {}},
   {"admin", "tenant", in<kAdmin, &D::tenant>, 0, 64, "",

@@ -515,7 +515,9 @@ class Loader {
   }
 
   void check_admin() {
-    const AdminOptions& admin = loaded_.options.admin;
+    AdminOptions& admin = loaded_.options.admin;
+    admin.sets_public_metrics = loaded_.origins.contains("admin.public_metrics");
+    admin.sets_trusted_network = loaded_.origins.contains("admin.trusted_network");
     if (!is_address(admin.bind)) {
       errors_.push_back(origin_of("admin", "bind") + ": [admin] bind = " + quoted(admin.bind) +
                         ": must be an IPv4 or IPv6 address");
@@ -537,12 +539,13 @@ class Loader {
                         ": [admin] port = " + std::to_string(admin.port) +
                         ": is already used by the [[listener]] on " + listener.bind);
     }
-    if (admin.port != 0 && !admin.tokens.empty() && admin.certificate_file.empty() &&
+    if (admin.port != 0 && (!admin.tokens.empty() || !admin.login_issuer.empty()) &&
+        admin.certificate_file.empty() && !admin.sets_trusted_network && is_address(admin.bind) &&
         !is_loopback(admin.bind)) {
-      loaded_.warnings.push_back(
-          "[admin] port " + std::to_string(admin.port) + " on " + admin.bind +
-          " speaks plain HTTP: whoever can read the network can read the tokens; set "
-          "certificate_file");
+      errors_.push_back(origin_of("admin", "bind") + ": [admin] bind = " + quoted(admin.bind) +
+                        ": tokens would travel in clear text. Set certificate_file; or add "
+                        "`trusted_network = true` to [admin] if nobody else can read the network, "
+                        "or `trusted_network = false` to take tokens only from this machine");
     }
     if (!admin.key_file.empty() && admin.certificate_file.empty()) {
       errors_.push_back(origin_of("admin", "key_file") +
@@ -564,9 +567,6 @@ class Loader {
       if (!token) {
         errors_.push_back(origin_of("admin", "tokens") +
                           ": [admin] tokens: " + token.error().message);
-      } else if (!token->tenant.empty() && admin.public_metrics) {
-        loaded_.warnings.push_back("the token " + token->name + " is for one tenant, but " +
-                                   kMetricsArePublic);
       }
     }
   }

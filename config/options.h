@@ -171,6 +171,7 @@ struct AuthOptions {
   std::string token_jwks_url;
   std::string token_issuer;
   std::string token_audience;
+  bool token_any_audience = false;
   std::string token_user = "sub";
   std::string token_tenant = "tenant";
   std::string http_url;
@@ -431,7 +432,11 @@ struct AdminOptions {
   std::vector<std::string> login_groups;  // "ROLE GROUP"
   std::string login_tenant = "tenant";
   std::vector<std::string> origins;  // of pages that may call the API
-  bool public_metrics = true;
+  bool public_metrics = false;
+  bool trusted_network = false;
+  // Whether these two keys are given. If not, the cluster's level and tenants have a say.
+  bool sets_public_metrics = false;
+  bool sets_trusted_network = false;
   std::uint16_t sys_interval_s = 10;
   std::string tenant;  // the operators' tenant
   std::uint64_t story_bytes = 8 << 20;

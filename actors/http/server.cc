@@ -121,7 +121,11 @@ struct Server::Connection {
             .content_type = text(message[beast::field::content_type]),
             .body = {},
             .from = peer.address,
-            .headers = std::move(headers)};
+            .headers = std::move(headers),
+            .is_exposed = is_exposed()};
+  }
+  bool is_exposed() const {
+    return !peer.loopback && bufferevent_openssl_get_ssl(events) == nullptr;
   }
 
   static void on_first_byte(evutil_socket_t, short, void* self) noexcept {
@@ -337,8 +341,7 @@ void Server::await_body(Connection& connection) {
 }
 
 std::optional<Response> Server::refusal_in_clear(const Connection& connection) {
-  const bool in_clear = bufferevent_openssl_get_ssl(connection.events) == nullptr;
-  if (!in_clear || !socket_.listener->has_tls() || connection.peer.loopback) return std::nullopt;
+  if (!connection.is_exposed() || !socket_.listener->has_tls()) return std::nullopt;
   ++counters_.refused;
   return plain(400, "this port speaks HTTPS: use https://\n");
 }

@@ -17,6 +17,7 @@
 #include "mqtt/operations/admin/operations/receipts.h"
 #include "mqtt/operations/admin/operations/topics.h"
 #include "mqtt/operations/admin/set_up_room.h"
+#include "mqtt/operations/api/exposure.h"
 
 namespace skald::actors {
 
@@ -69,10 +70,12 @@ void Monitor::note_refusal(const http::Request& request,
                            const std::optional<config::ApiToken>& token) {
   if (!response || (response->status != 401 && response->status != 403)) return;
   // With a token, the path is that of an operation. A stranger's path might hold a secret.
-  const std::string what = "refused with " + std::to_string(response->status) +
-                           (token                           ? " for " + request.path
-                            : request.authorization.empty() ? " for a request without a token"
-                                                            : " for a token that is not accepted");
+  const std::string what =
+      "refused with " + std::to_string(response->status) +
+      (token                             ? " for " + request.path
+       : api_handler_.distrusts(request) ? " for plain HTTP without [admin] trusted_network"
+       : request.authorization.empty()   ? " for a request without a token"
+                                         : " for a token that is not accepted");
   const std::string by = token ? api::holder_of(*token, request.from) : request.from;
   const journal::Event event{journal::Kind::refusal, what, by, token ? token->tenant : ""};
   if (node_.journal->sum(event, node_.clock.time_of_day_ms()) == journal::Buffer::Summed::first)
@@ -89,14 +92,16 @@ std::optional<http::Response> Monitor::answer(std::uint64_t number, const http::
   if (request.path.starts_with(api::kRoot)) return ask(number, request);
   if (auto refusal = refusal_of_method(request)) return refusal;
   if (auto file = api::page_response(request.path)) return file;
-  if (request.path == "/metrics" && !node_.options.admin.public_metrics) {
+  const auto body = [&] { return metrics_or_health(request.path); };
+  if (request.path == "/metrics" &&
+      !api::has_public_metrics(node_.options.admin, *view_.users(), body)) {
     follow_stored_tokens();
     const api::ApiHandler::Reply reply = api_handler_.identify_for_metrics(request);
     note_refusal(request, reply.response);
     if (reply.response) return reply.response;
     token_uses_.used(*reply.token, node_.clock.time_of_day_ms());
   }
-  return metrics_or_health(request.path);
+  return body();
 }
 
 /// Runs `work` on another thread, and then here what it returns. A set-up can take a second to
@@ -238,6 +243,7 @@ void Monitor::follow_stored_tokens() {
   const bool is_current = node_.state().has_loops() && node_.has_lease();
   api_handler_.set_time(Clock::monotonic_us() / 1000, Clock::wall_ms());
   api_handler_.set_records(*node_.records.newest(), is_current);
+  api_handler_.trust_network(api::trusts_network(node_.options.admin, *node_.records.newest()));
   if (live_) live_->end_revoked(api_handler_);
 }
 

@@ -26,6 +26,7 @@ enum class Feature : std::uint8_t {
   bridge_emptied,    ///< `end` empties the session of a bridge, and keeps its subscriptions
   bridge_keeps_qos,  ///< a line of `topics` without a QoS has QoS 2, not 0
   bridge_psk,
+  closed_admin,     ///< by default, tokens need HTTPS, and the metrics of several tenants a token
   closed_role,      ///< a record holds the role of users that have none
   closes_for_loss,  ///< a denied MQTT 3 publish, or a clean session's overflow, ends the connection
   file_defaults,    ///< a merge remembers the keys that a file sets to their defaults
@@ -73,6 +74,7 @@ constexpr FeatureRule rule_of(Feature feature) {
       return {4, "--until-end needs level 4; see `skald ctl level`"};
     case Feature::bridge_emptied:
     case Feature::bridge_keeps_qos:
+    case Feature::closed_admin:
     case Feature::closed_role:
     case Feature::closes_for_loss:
     case Feature::kept_backlogs:

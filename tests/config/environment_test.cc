@@ -111,17 +111,17 @@ BOOST_AUTO_TEST_CASE(tokens_of_the_api_have_a_name_a_role_and_a_hash) {
   }
 }
 
-BOOST_AUTO_TEST_CASE(tokens_in_plain_http_beyond_loopback_are_warned_of) {
-  const auto warnings = [](const std::string& admin) {
-    return load_text("[admin]\ntokens = ['ops read " + std::string(64, 'a') + "']\n" + admin)
-        ->warnings;
+BOOST_AUTO_TEST_CASE(tokens_in_plain_http_beyond_loopback_need_a_choice) {
+  const auto loads = [](const std::string& admin) {
+    return load_text("[admin]\ntokens = ['ops read " + std::string(64, 'a') + "']\n" + admin).ok();
   };
   const std::string open = "port = 9883\nbind = '0.0.0.0'\n";
-  BOOST_REQUIRE(warnings(open).size() == 1U);
-  BOOST_TEST(warnings(open)[0].starts_with("[admin] port 9883 on 0.0.0.0 speaks plain HTTP"));
-  BOOST_TEST(warnings(open + "certificate_file = 'a.pem'").empty());
-  BOOST_TEST(warnings("port = 9883").empty());
-  BOOST_TEST(warnings("bind = '0.0.0.0'").empty());
+  BOOST_TEST(!loads(open));
+  BOOST_TEST(loads(open + "certificate_file = 'a.pem'"));
+  BOOST_TEST(loads(open + "trusted_network = true"));
+  BOOST_TEST(loads(open + "trusted_network = false"));
+  BOOST_TEST(loads("port = 9883"));
+  BOOST_TEST(loads("bind = '0.0.0.0'"));
   BOOST_TEST(outcome("[admin]\nkey_file = 'a.key'") ==
              "node.toml:2: [admin] key_file: has no effect without certificate_file");
   BOOST_TEST(changes("", "[admin]\ncertificate_file = 'a.pem'").size() == 1U);

@@ -9,6 +9,7 @@ cmd_upgrade() {
   local old
   old=$(realpath -e "${1:-build-base/build/skald}")
   SKALD_BASE=$old python3 -m tests.upgrade.rolling_test build/skald
+  SKALD_BASE=$old python3 -m tests.upgrade.default_role_test build/skald
 }
 
 # Builds the last release as build-base/build/skald, as it was shipped: by Debian's own compiler.

@@ -4,7 +4,7 @@ skald_trial = executable('skald-trial', 'trial_release.cc', '../../tools/skald/m
 dump = executable('dump', 'dump.cc', include_directories: root, dependencies: [hot_unit, range])
 test('wire-levels', python, env: python_env, args: [files('levels_test.py'), skald_program],
   depends: [skald_trial, dump, fork_server], suite: 'wire', timeout: 600)
-foreach name : ['pinned', 'rolling']
+foreach name : ['default_role', 'pinned', 'rolling']
   test('wire-' + name, python, env: python_env, args: [files(name + '_test.py'), skald_program],
     depends: [dump, fork_server], suite: 'wire', timeout: 600)
 endforeach

@@ -19,6 +19,7 @@ max_queued_bytes = 1073741824
 [admin]
 bind = "0.0.0.0"
 port = 9883
+trusted_network = true
 tokens = ["test operate {hash}"]
 [node]
 name = "node1"

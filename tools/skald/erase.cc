@@ -48,17 +48,8 @@ int wait_for_rewrites(const Invocation& call) {
   }
 }
 
-int erase_data(const admin::EraseData& command, bool yes, bool waits, const Invocation& call) {
-  if (!yes && !command.dry_run) {
-    admin::EraseData trial = command;
-    trial.dry_run = true;
-    const auto found = call.ask_to_the_end(trial);
-    const Status sure =
-        found ? confirm_at_terminal("This " + admin::EraseData::view(*found, call.status))
-              : found.error();
-    if (!sure) return call.fail(sure.error().message);
-  }
-  const auto done = call.ask_to_the_end(command);
+int erase_data(const admin::EraseData& command, bool waits, const Invocation& call) {
+  const auto done = erase_after_asking(command, call);
   if (!done) return call.fail(done.error().message);
   std::fputs((call.json ? admin::json_of(admin::Answer(*done))
                         : admin::EraseData::view(*done, call.status))

@@ -7,7 +7,7 @@
 namespace skald::tools {
 
 /// Without `yes`, it counts first, and asks.
-int erase_data(const admin::EraseData& command, bool yes, bool waits, const Invocation& call);
+int erase_data(const admin::EraseData& command, bool waits, const Invocation& call);
 /// Waits until all nodes that serve have rewritten their files, and names the others.
 int wait_for_rewrites(const Invocation& call);
 

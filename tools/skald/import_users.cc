@@ -27,8 +27,8 @@ Result<std::string> read_user_lines(const std::string& file, const admin::Import
   if (!read) return Error{file + ": " + read.error().message + "\nNothing is imported."};
   if (model.roles.empty()) {
     read->notes.emplace_back(
-        "EMQX's rules are not in this file: without --roles, new users may do everything, unless a "
-        "default role or an ACL file limits them");
+        "EMQX's rules are not in this file: without --roles, new users may do everything until the "
+        "first role or ACL, and then nothing");
   }
   if (const auto clear = std::ranges::count(read->users, std::string(), &auth::EmqxUser::hash)) {
     read->notes.push_back("clear passwords to hash, about 30 a second: " + std::to_string(clear));

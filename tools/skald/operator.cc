@@ -252,6 +252,11 @@ int perform(const Command& command, admin::TuneBalancer& tune, const Invocation&
                       [&](const Invocation& sure) { return sure.show(tune); });
 }
 
+int perform(const Command&, admin::RaiseLevel& raise, const Invocation& call) {
+  return after_asking(Asks::at_terminal_for_loss, raise, call,
+                      [&](const Invocation& sure) { return sure.show(raise); });
+}
+
 int perform(const Command&, admin::RecoverRange&, const Invocation& call) {
   return recover_ranges(call);
 }
@@ -396,13 +401,7 @@ int perform(const Command& command, admin::ShowHistory& history, const Invocatio
 
 template <class Question>
 int delete_in_bulk(const Question& question, const Invocation& call) {
-  if (Question trial = question; !call.consent.yes && !std::exchange(trial.dry_run, true)) {
-    const auto found = call.ask_to_the_end(trial);
-    const Status sure =
-        found ? confirm_at_terminal("This " + Question::view(*found, call.status)) : found.error();
-    if (!sure) return call.fail(sure.error().message);
-  }
-  const auto done = call.ask_to_the_end(question);
+  const auto done = erase_after_asking(question, call);
   if (!done) return call.fail(done.error().message);
   return print(call.json ? admin::json_of(admin::Answer(*done))
                          : Question::view(*done, call.status));
@@ -444,7 +443,7 @@ void add_words(Command& command, admin::EraseData&) {
 }
 
 int perform(const Command& command, admin::EraseData& erase, const Invocation& call) {
-  return erase_data(erase, call.consent.yes, !command.no_wait, call);
+  return erase_data(erase, !command.no_wait, call);
 }
 
 void add_words(Command& command, admin::SendMessage&) {
@@ -515,7 +514,7 @@ int delete_tenant(const Command& command, const admin::DeleteTenant& tenant,
 }
 
 int perform(const Command& command, admin::DeleteTenant& tenant, const Invocation& call) {
-  return after_asking(Asks::at_terminal, tenant, call,
+  return after_asking(Asks::always, tenant, call,
                       [&](const Invocation& sure) { return delete_tenant(command, tenant, sure); });
 }
 

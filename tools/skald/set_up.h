@@ -18,16 +18,28 @@ inline Status confirm(const admin::Consent& consent, const std::string& what) {
 /// this asks for it on the terminal, and keeps it in `call`.
 Result<admin::Answer> ask_with_consent(admin::Question question, Invocation& call);
 
-/// When a command whose purpose is a loss asks first.
+/// When a command asks first.
 enum class Asks : std::uint8_t {
-  always,
-  at_terminal,           ///< so that scripts need no --yes
-  at_terminal_for_loss,  ///< and only if its plan has one
+  always,                ///< its purpose is to erase data, so a script needs --yes
+  at_terminal_for_loss,  ///< it erases nothing, but its plan may have a risk
 };
 /// Shows the plan of the command, and asks for confirmation. Then it calls `go_on` with the consent
 /// to that very plan. With --yes or --dry-run, it goes on at once.
 int after_asking(Asks asks, const admin::Question& command, Invocation call,
                  const std::function<int(const Invocation&)>& go_on);
+
+/// The same for a command that erases in pages, and counts in place of a plan.
+template <class Question>
+Result<typename Question::Answer> erase_after_asking(const Question& question,
+                                                     const Invocation& call) {
+  if (Question trial = question; !call.consent.yes && !std::exchange(trial.dry_run, true)) {
+    const auto found = call.ask_to_the_end(trial);
+    const Status sure =
+        found ? confirm_at_terminal("This " + Question::view(*found, call.status)) : found.error();
+    if (!sure) return sure.error();
+  }
+  return call.ask_to_the_end(question);
+}
 
 /// Both read the command's `file`. `apply` is repeated until it is complete.
 Result<admin::Differences> ask_about_file(admin::DiffSetUp diff, const Invocation& call);

@@ -13,7 +13,7 @@ class Configured(Node, Endpoint):
     the end of `with`. `config` and `files` go to write(), which a subclass may replace.
 
     `data`: it has the data directory `self.data`. Otherwise only its file can name that.
-    `admin`: the same for the HTTP port `self.admin`.
+    `admin`: the same for the HTTP port `self.admin`, whose metrics are then public.
     `options`: those of Node, for each start.
     """
 
@@ -24,7 +24,8 @@ class Configured(Node, Endpoint):
         self.config, self.data = self.path("node.toml"), self.path("data")
         self.admin = free_ports(1)[0]
         env = {"node.data_dir": self.data if data else None,
-               "admin.port": self.admin if admin else None, **(env or {})}
+               "admin.port": self.admin if admin else None,
+               "admin.public_metrics": "true" if admin else None, **(env or {})}
         self._options = {"loops": loops, "env": env, **options}
         self.write(config, **(files or {}))
         self.start()

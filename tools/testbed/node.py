@@ -48,7 +48,7 @@ class NodeConfig:
         if self.port is not None:
             tables["[[listener]]"] = {"bind": self.bind, "port": self.port}
         if self.admin_port is not None:
-            tables["[admin]"] = {"port": self.admin_port}
+            tables["[admin]"] = {"port": self.admin_port, "public_metrics": True}
         if self.seeds is not None:
             tables["[cluster]"] = {"env": self.env, "host": self.host, "bind": self.bind,
                                    "port": self.peer_port, "seed_endpoints": self.seeds}

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "config/base/coding.h"
+#include "config/base/release.h"
 #include "mqtt/access/records/cost.h"
 
 namespace skald::records {
@@ -25,7 +26,9 @@ std::string node_key(NodeId node) { return key_of(Kind::own, "node") + bytes_of(
 
 std::uint64_t version_of(const Table& table) { return Reader(table.find(version_key())).be64(); }
 std::uint64_t revision_of(const Table& table) { return Reader(table.find(revision_key())).be64(); }
-bool has_had_users(const Table& table) { return !table.find(had_users_key()).empty(); }
+bool has_had_users(const Table& table) {
+  return table.count(Kind::user) > 0 || !table.find(had_users_key()).empty();
+}
 std::uint64_t last_command_of(const Table& table, NodeId node) {
   return Reader(table.find(node_key(node))).be64();
 }
@@ -77,10 +80,15 @@ Verdict State::apply(const Command& command, std::vector<range::Write>& writes) 
     const bool adds_user =
         (kind == Kind::user || kind == Kind::fingerprint) && table_.find(change.key).empty();
     counts |= kind != Kind::note;
-    revises |= kind != Kind::note && !adds_user;
+    revises |=
+        kind != Kind::note && !adds_user && !change.key.starts_with(key_of(Kind::listed, kOwners));
     set(change.key, change.value);
   }
-  if (table_.count(Kind::user) > 0 && !has_had_users(table_)) {
+  // In the same command, so that the deletion of the first role cannot overtake it.
+  if (table_.count(Kind::role) > 0 && allows(table_.level, Feature::closed_role) &&
+      table_.find(default_role_key()).empty())
+    set(default_role_key(), "none");
+  if (table_.count(Kind::user) > 0 && table_.find(had_users_key()).empty()) {
     set(had_users_key(), "yes");
     revises = true;  // anonymous clients may have to be disconnected
   }
@@ -95,6 +103,10 @@ Status State::load(const range::Record& record) {
   if (!has_kind(key)) return Error{"dist: a record of operators is of an unknown kind"};
   set(key, record.value);
   return {};
+}
+
+void State::set_level(std::uint32_t level) {
+  has_news_ |= std::exchange(table_.level, level) != level;
 }
 
 TableRef State::take_news() {

@@ -19,7 +19,7 @@ namespace skald::records {
 /// Returns a counter that is incremented by every successful command, except for notes.
 std::uint64_t version_of(const Table& table);
 /// Returns a counter that is incremented by every command that might reduce somebody's rights. Only
-/// commands that just add users are exempt, unless they add the very first user.
+/// commands that just add users or note their owners are exempt, except for the very first user.
 std::uint64_t revision_of(const Table& table);
 /// True if a user has ever been stored, even if all users have since been deleted.
 bool has_had_users(const Table& table);
@@ -32,6 +32,9 @@ class State {
   /// Loads one stored record during a rebuild. Requires: the record's key begins with
   /// kStoredPrefix.
   Status load(const range::Record& record);
+
+  /// Call it with the range's level before apply() and take_news().
+  void set_level(std::uint32_t level);
 
   const Table& table() const { return table_; }
   /// The memory and disk that each tenant's users and bans take (cost.h).

@@ -24,6 +24,7 @@ class DistMachine final : public range::Machine {
     const Result<records::Command> decoded = records::decode_command(command);
     if (!decoded) return decoded.error();
     range::MachineResult result;
+    records_.set_level(context.level);
     result.reply.push_back(static_cast<char>(records_.apply(*decoded, result.writes)));
     return result;
   }

@@ -33,6 +33,7 @@ class DistService::DistReplica final : public host::Replica {
     charges_.follow(routes_of(range()).ledger());
     records::State& records = static_cast<DistMachine&>(range().machine()).records();
     record_charges_.follow(records.ledger());
+    records.set_level(range().descriptor().level);
     if (auto table = records.take_news()) node_.publish_records(std::move(table));
     if (auto replaced = dispatch::take_routes(routes_of(range()), node_.receivers()))
       service_.replaced_.emplace_back(node_.now_us(), std::move(*replaced));

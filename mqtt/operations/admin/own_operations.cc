@@ -112,7 +112,15 @@ template <>
 void OwnOperations::handle(RaiseLevel& command, const Requester& by) {
   const auto judged = [this, command, reply = by.reply](Answer verdict) {
     if (!verdict.is<LevelMayRise>()) return reply(std::move(verdict));
-    calls_.command(kDist, command, reply);
+    // The first loop stores this, too, but perhaps not before the raise.
+    const auth::DirectoryRef users = node_.users();
+    records::Changes kept;
+    users->default_roles().store(*users->records(), kept);
+    const auto raise = [this, command, reply](const Answer& stored) {
+      if (!stored.is<Done>()) return reply(stored);
+      calls_.command(kDist, command, reply);
+    };
+    kept.empty() ? raise(Done{}) : calls_.commit(std::move(kept), Done{}, raise);
   };
   if (!node_.has_cluster()) return judged(host_.judge_level(command.to));
   calls_.command({Executor::cluster}, command, judged);

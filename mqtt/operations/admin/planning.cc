@@ -27,7 +27,7 @@ void Planning::try_step(setup::Step step, Differences plan) const {
 
 Planning Planning::trying(const records::Changes& changes) const {
   TryOnTraffic tried;
-  tried.add(changes, *node.records());
+  tried.add(changes, *node.users());
   return trying(std::move(tried));
 }
 

@@ -235,7 +235,13 @@ class SetUpRun {
   /// Tries all steps together, because a right may move from one role of a client to another.
   Status try_on_traffic() {
     TryOnTraffic tried;
-    for (const setup::Step& step : steps_) tried.add(step.id, step.before, step.after);
+    for (const setup::Step& step : steps_) {
+      tried.add(step.id, step.before, step.after);
+      // No client has a new role yet, so its rules do not matter.
+      if (step.id.kind == setup::Kind::role && !step.before)
+        tried.add({{records::key_of(records::Kind::role, step.id.name), "deny all #"}},
+                  *node_.users());
+    }
     if (tried.empty()) return {};
     const auto trial = expect<Trial>(calls_.ask(tried));
     if (!trial) return trial.error();

@@ -224,6 +224,12 @@ void ApiHandler::set_records(const records::Table& table, bool is_current) {
 /// The reply has the token, or a refusal, or neither if the request has no token that is known.
 ApiHandler::Reply ApiHandler::token_of(const Request& request) const {
   const auto now = [](Response response) { return Reply{std::move(response), {}, nullptr, {}}; };
+  if (distrusts(request)) {
+    return now(error_response(403, "forbidden",
+                              "tokens from other machines need HTTPS. Set [admin] "
+                              "certificate_file, or `trusted_network = true` if nobody else can "
+                              "read the network"));
+  }
   const config::ApiToken* token = is_bearer(request.authorization)
                                       ? find(hash_of(without_bearer(request.authorization)))
                                       : nullptr;

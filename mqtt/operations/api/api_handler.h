@@ -55,6 +55,9 @@ class ApiHandler {
     now_ms_ = now_ms;
     wall_ms_ = wall_ms;
   }
+  void trust_network(bool trusts) { trusts_network_ = trusts; }
+  /// True if the request is refused whatever its token, because others could read that.
+  bool distrusts(const Request& request) const { return request.is_exposed && !trusts_network_; }
   auth::OperatorLogins& logins() { return logins_; }
 
   /// Checks only the token: the reply has either that, or a response. Requires: the path begins
@@ -90,6 +93,7 @@ class ApiHandler {
   mutable auth::OperatorLogins logins_;  // remembers the tokens that it has checked
   std::uint64_t now_ms_ = 0;
   std::uint64_t wall_ms_ = 0;
+  bool trusts_network_ = false;
   bool awaits_records_ = false;  // it has none, but the cluster may
 };
 

@@ -21,6 +21,7 @@ struct Request {
   std::string body;
   std::string from{};  ///< the peer's numeric address
   std::vector<std::pair<std::string, std::string>> headers{};
+  bool is_exposed = false;  ///< it has come from another machine, in clear text
 
   /// Empty if it is missing.
   std::string_view header(std::string_view name) const {

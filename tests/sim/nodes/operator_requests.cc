@@ -60,10 +60,10 @@ void OperatorRequests::give_harmless_command() {
     case 1:
       return ask(admin::Scrub{});
     case 2: {
-      admin::SetRole role;
-      role.name = "unused";
-      role.rules = "allow all b/" + std::to_string(random_.below(9));
-      return ask(role);
+      admin::AddToken token;  // a role would shut out the clients that have none
+      token.name = "unused" + std::to_string(random_.below(9));
+      token.role = "read";
+      return ask(token);
     }
     case 3: {
       admin::Ban ban;

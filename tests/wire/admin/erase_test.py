@@ -267,7 +267,7 @@ def test_a_deleted_tenant_leaves_nothing_in_the_files():
                 put(device, topic, marks.new(topic, size), retain=True)
         ctl(data, "user", "delete", "shop/u")
         check(marks.in_files(data), "before")
-        ctl(data, "tenant", "delete", "shop")
+        ctl(data, "tenant", "delete", "shop", "--yes")
         equal(marks.in_files(data), set())
 
 

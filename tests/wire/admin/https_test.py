@@ -72,8 +72,6 @@ def test_plain_http_is_for_this_machine():
             link.request("GET", "/livez")
             equal(link.getresponse().status, 200, "HTTPS from elsewhere")
             link.close()
-        with Served(admin='bind = "0.0.0.0"\n') as broker:
-            broker.wait_for_log("speaks plain HTTP: whoever can read the network")
 
 
 @OWN

@@ -6,6 +6,7 @@ from tools.testbed.packets import connect
 
 TENANTS = """
 [auth]
+default_role = "all"
 max_failures_user = 0
 max_failures_address = 0
 [[user]]

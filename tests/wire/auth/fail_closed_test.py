@@ -40,12 +40,12 @@ def a_deleted_user_stays_out(fleet):
 
 def a_deleted_tenant_stays_out(fleet):
     for words in ("add", "disable", "delete"):
-        fleet.ctl(f"tenant {words} shop")
+        fleet.ctl(f"tenant {words} shop --yes")
     equal(fleet.reason("bob", tenant="shop"), NOT_AUTHORIZED)
     fleet.ctl("tenant add shop")
     equal(fleet.reason("bob", tenant="shop"), NOT_AUTHORIZED, "a token of unknown age")
     bob = fleet.node.client(**fleet.login("bob", tenant="shop", iat=time.time()))
-    fleet.ctl("tenant delete shop")
+    fleet.ctl("tenant delete shop --yes")
     bob.expect_end(NOT_AUTHORIZED)
 
 

@@ -240,7 +240,8 @@ def whole_log_is_apart(broker):
 @OWN
 def test_46_two_tenants_with_everything_equal():
     admin = free_ports(1)[0]
-    config = (f'[log]\nformat = "json"\n[admin]\nport = {admin}\nsys_interval_s = 1\n' +
+    config = (f'[log]\nformat = "json"\n[admin]\nport = {admin}\nsys_interval_s = 1\n'
+              'public_metrics = true\n' +
               "".join(user(f"{tenant}/bob") for tenant in CANARIES))
     with Lasting(config) as broker:
         broker.admin = admin

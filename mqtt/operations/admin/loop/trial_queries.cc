@@ -28,9 +28,12 @@ std::string as_judged(broker::Broker& broker, std::string_view tenant, const std
 void try_connection(broker::Broker& broker, const broker::Connection& connection, TrialPart& part) {
   const session::Session& session = connection.session();
   if (connection.closed || session.state() != session::Session::State::connected) return;
-  const RightsChange change = part.change_of(*connection.identity(), session.client_id());
+  const RightsChange change =
+      part.change_of(*connection.identity(), session.client_id(),
+                     connection.peer().anonymous != config::Anonymous::standard);
   if (!change.matters()) return;
   const ClientName name{std::string(session.tenant()), session.client_id()};
+  part.add(Finding::kShutOut, change.of_default_role(), 1);
   part.add(Finding::kClosed, change.of_login(), 1);
   part.add(Finding::kRefused, change.of_login(), 0, &name);
   if (connection.will)

@@ -39,6 +39,18 @@ std::string words_for(const Deletion& deletion) {
                          : "is deleted, and refused until it is added again";
 }
 
+/// What holds for a user without roles, in words.
+std::string without_roles(const auth::Directory& users) {
+  if (users.database() && users.database()->rights.is_set())
+    return "the database decides its rights";
+  if (users.has_access_list()) return "it follows the ACL file";
+  const std::string_view role = users.default_roles().others_in(*users.records());
+  return std::string("it gets the default role ") +
+         (users.default_roles().depend_on_listener() ? "of its listener, or else " : "") +
+         (role.empty() ? "all" : config::escaped(role)) +
+         (role == auth::kRoleNone ? ", which may do nothing" : "");
+}
+
 /// A visitor with one overload for each account command.
 struct Edits {
   auth::AccountEditor& editor;
@@ -47,9 +59,7 @@ struct Edits {
   std::uint64_t now_ms;
   WallTime wall;
   bool doubts_clock;
-  bool has_public_metrics;
   bool admits_unlisted;
-  std::string without_roles;  ///< what holds for a user without roles, in words
 
   static Answer done(const Status& status, const std::string& name, const std::string& what) {
     if (!status) return Refused{status.error().message};
@@ -95,7 +105,7 @@ struct Edits {
                     keep.keep_old;
     }
     if (q.roles == "-") saved.text += "; it has the role none, and may do nothing";
-    if (!edit.roles && is_new) saved.text += "; it has no role, so " + without_roles;
+    if (!edit.roles && is_new) saved.text += "; it has no role, so " + without_roles(users);
     if (is_new && admits_unlisted && editor.is_deleted(q.name))
       saved.notes.push_back(std::string(kOldLoginsRefused) +
                             "; to admit them, run `user delete --forget`, and add the user again");
@@ -108,6 +118,7 @@ struct Edits {
   Answer operator()(const ImportUsers& q) {
     Saved saved;
     std::uint64_t count = 0;
+    bool lacks_roles = false;
     std::string_view rest = q.lines;
     for (std::uint64_t number = q.first_line; !rest.empty(); ++number) {
       const std::size_t size = std::min(rest.find('\n'), rest.size());
@@ -133,7 +144,10 @@ struct Edits {
       const Status set =
           edit ? set_user(*edit, q.generate, exists, q, saved) : Status(edit.error());
       if (!set) return Refused{"line " + std::to_string(number) + ": " + set.error().message};
+      lacks_roles |= !edit->roles;
     }
+    if (lacks_roles && users.restricts())
+      saved.notes.push_back("if a user has no role, " + without_roles(users));
     saved.text = "users imported: " + std::to_string(count - saved.left_out.size());
     if (!saved.left_out.empty())
       saved.text +=
@@ -156,6 +170,20 @@ struct Edits {
         editor.delete_user(q.name, q.forget, now_ms), q.name,
         words_for(q) +
             "; its sessions stay, and their groups keep messages for them, until `end --user`");
+  }
+  Answer decide(const auth::OwnerDecision& decision, const char* outcome) {
+    const Result<std::size_t> count = editor.decide_owners(decision);
+    if (!count) return Refused{count.error().message};
+    if (*count == 0) return Done{"nothing is held for " + config::escaped(decision.name)};
+    return Done{
+        "what was held for " + count_text(*count, "name") + outcome +
+        (*count == auth::AccountEditor::kDecidedMax ? "; repeat the command for more" : "")};
+  }
+  Answer operator()(const AdoptUser& q) {
+    return decide({q.name, q.prefix, auth::Owners::Standing::own, q.keys}, " is adopted");
+  }
+  Answer operator()(const DisownUser& q) {
+    return decide({q.name, q.prefix, auth::Owners::Standing::ended}, " is being erased");
   }
   Answer operator()(const SetRole& q) {
     const Status set = editor.set_role(q.name, q.rules);
@@ -193,10 +221,7 @@ struct Edits {
                                         q.topics, q.expires, wall.of(now_ms));
     if (!set) return Refused{set.error().message};
     std::string text = q.name + " is added, with the role " + q.role;
-    if (!q.tenant.empty()) {
-      text += " in the tenant " + q.tenant;
-      if (has_public_metrics) text.append(". Note that ").append(config::kMetricsArePublic);
-    }
+    if (!q.tenant.empty()) text += " in the tenant " + q.tenant;
     return Saved{text, {{q.name, secret}}};
   }
   Answer operator()(const ChangeToken& q) {
@@ -223,21 +248,13 @@ Answer edit_accounts(const Question& command, const Accounts& accounts, records:
   editor.confine_to(accounts.tenant);
   editor.set_time(accounts.now_ms, accounts.wall);
   Answer answer = Refused{"no actor answers this"};
-  const std::string& role = accounts.files.auth.default_role;
   Edits edit{editor,
              accounts.users,
              accounts.random,
              accounts.now_ms,
              accounts.wall,
              accounts.doubts_clock,
-             accounts.files.admin.public_metrics,
-             accounts.users.admits_unlisted(),
-             accounts.users.database() && accounts.users.database()->rights.is_set()
-                 ? "the database decides its rights"
-             : accounts.users.has_access_list() ? "it follows the ACL file"
-             : accounts.users.default_roles().depend_on_listener()
-                 ? "it gets the default role of its listener"
-                 : "it gets the default role " + (role.empty() ? "all" : config::escaped(role))};
+             accounts.users.admits_unlisted()};
   with_operation(command, [&](const auto& one) {
     if constexpr (requires { edit(one); }) answer = edit(one);
   });

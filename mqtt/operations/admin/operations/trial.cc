@@ -37,6 +37,13 @@ bool changes_rights(const records::Change& change, std::string_view old) {
          (before.roles != after.roles || before.client_id != after.client_id);
 }
 
+/// The first user ends anonymous access, and the first role makes the default role `none`.
+bool is_first(std::string_view key, const auth::Directory& users) {
+  if (key.starts_with(records::key_of(records::Kind::user))) return !users.is_guarded();
+  return is_about_rights(key) && allows(users.records()->level, Feature::closed_role) &&
+         users.default_roles().wanted_in(*users.records()).empty();
+}
+
 std::string subject_named(std::string_view kind, std::string_view tenant, std::string_view name) {
   const bool shows_tenant = !tenant.empty() && tenant != auth::kDefaultTenant;
   return std::string(kind) + " " + (shows_tenant ? std::string(tenant) + "/" : "").append(name);
@@ -89,6 +96,9 @@ std::vector<std::string> losses_in(const Trial& trial, std::string_view subject)
   std::vector<std::string> all;
   const std::uint64_t closed = of(Finding::kClosed).count;
   if (closed > 0) all.push_back("closes " + count_text(closed, "client"));
+  if (const Finding one = of(Finding::kShutOut); one.count > 0)
+    all.push_back("makes the default role none, which leaves " + count_text(one.count, "client") +
+                  " without permissions, unless [auth] default_role is set");
   if (const Finding one = of(Finding::kRefused); one.clients.size() > closed)
     all.push_back("refuses the next login of " + clients_in(one, "client"));
   if (const Finding one = of(Finding::kPublishes); !one.clients.empty())
@@ -152,9 +162,11 @@ void TryOnTraffic::add(const config::DefinitionId& id,
   new_filters.push_back(next);
 }
 
-void TryOnTraffic::add(const records::Changes& changes, const records::Table& present) {
+void TryOnTraffic::add(const records::Changes& changes, const auth::Directory& present) {
   for (const records::Change& one : changes) {
-    if (!changes_rights(one, present.find(one.key))) continue;
+    if (!changes_rights(one, present.records()->find(one.key)) &&
+        !(keys.empty() && is_first(one.key, present)))
+      continue;
     keys.push_back(one.key);
     values.push_back(one.value);
   }
@@ -208,7 +220,15 @@ void add_findings(const TryOnTraffic& tried, const Trial& trial, const ClusterSt
                   Differences& plan) {
   for (Difference& effect : plan.differences) {
     const std::string subject = subject_named(effect.kind, effect.tenant, effect.name);
+    const auto has = [&](const char* kind) { return finding_in(trial, subject, kind).count > 0; };
+    // The first role is meant to shut out the others, so it asks only if that hurts at once.
+    const bool only_tells = effect.action == "add" && !has(Finding::kShutOut) &&
+                            !has(Finding::kClosed) && !has(Finding::kQueued);
     for (const std::string& loss : losses_in(trial, subject)) {
+      if (only_tells) {
+        plan.notes.push_back(kMayAffect + ("clients without a role: it " + loss));
+        continue;
+      }
       effect.loss += (effect.loss.empty() ? "" : "; ") + loss;
       plan.needs_yes = true;
     }
@@ -227,7 +247,7 @@ void add_findings(const TryOnTraffic& tried, const Trial& trial, const ClusterSt
 std::string gaps_in(const Differences& plan) {
   std::string text;
   for (const std::string& note : plan.notes) {
-    if (note.starts_with(kNotTried)) text += "; " + note;
+    if (note.starts_with(kNotTried) || note.starts_with(kMayAffect)) text += "; " + note;
   }
   return text;
 }

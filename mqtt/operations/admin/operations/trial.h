@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "config/definition.h"
+#include "mqtt/access/auth/directory.h"
 #include "mqtt/access/records/command.h"
 #include "mqtt/operations/admin/operations/cluster_status.h"
 #include "mqtt/operations/admin/operations/operation.h"
@@ -25,6 +26,7 @@ struct Finding {
 
   // The kinds for a role or user, each with what `count` counts:
   static constexpr const char* kClosed = "closed";                ///< connections
+  static constexpr const char* kShutOut = "shut_out";             ///< connections
   static constexpr const char* kRefused = "refused";              ///< nothing
   static constexpr const char* kPublishes = "publishes";          ///< nothing
   static constexpr const char* kWills = "wills";                  ///< connections
@@ -76,8 +78,8 @@ struct TryOnTraffic {
   void add(const config::DefinitionId& id, const std::optional<config::Definition>& before,
            const std::optional<config::Definition>& after);
   /// Ignores all but the changes of roles, and of the roles and client ids of users, that `present`
-  /// has.
-  void add(const records::Changes& changes, const records::Table& present);
+  /// has; and the first role or user, which affect the clients that have none.
+  void add(const records::Changes& changes, const auth::Directory& present);
   bool empty() const { return keys.empty() && subjects.empty(); }
 
   Parameters parameters();
@@ -93,7 +95,9 @@ std::string subject_of(std::string_view record_key);
 /// tell what each changed filter matches, and where the changes were not tried.
 void add_findings(const TryOnTraffic& tried, const Trial& trial, const ClusterStatus& status,
                   Differences& plan);
-/// The notes of the latter kind, to be appended to the answer of a command; usually empty.
+/// Begins a note that names clients which a change affects without asking.
+inline constexpr const char* kMayAffect = "that may affect ";
+/// The notes of these two kinds, to be appended to the answer of a command; usually empty.
 std::string gaps_in(const Differences& plan);
 /// Takes the names of nodes out of those notes, because a tenant's token may not see them.
 void hide_nodes(Differences& plan);

@@ -5,6 +5,7 @@
 #include "config/base/release.h"
 #include "config/problems/symptoms.h"
 #include "mqtt/operations/admin/cluster_commands.h"
+#include "mqtt/operations/admin/operations/trial.h"
 #include "mqtt/operations/admin/plans/plans.h"
 #include "mqtt/protocol/topic/topic.h"
 
@@ -53,7 +54,8 @@ Difference of_problems(const SomeProblems& which, const char* action) {
   return effect;
 }
 
-/// Tells what the raise to level 5 changes for clients, and names those with denied publishes.
+/// Tells what the raise to level 5 changes for clients, and names the recent ones that it affects.
+/// A denial without a topic stands for a login that level 5 refuses.
 std::vector<std::string> notes_of_level_5(const Denials& recent) {
   constexpr std::size_t kNamedMax = 20;
   std::vector<std::string> notes = {
@@ -61,17 +63,25 @@ std::vector<std::string> notes_of_level_5(const Denials& recent) {
       "publishes instead of dropping them",
       "MQTT 3 sessions that have messages no longer end after 60 days",
       "a line of a bridge's topics without a QoS keeps that of each publish, in place of QoS 0",
+      "users without a role keep their permissions; but if there is no role or ACL yet, the first "
+      "makes the default role none",
+      "with two tenants, /metrics needs a token, unless admin.public_metrics is set",
+      "API tokens from other machines need HTTPS, unless admin.trusted_network is set",
+      "a client's signed token with an audience is refused, unless auth.token_audience names that",
       "a clean session whose queue overflows with QoS 1 or 2 is disconnected",
       "a denied MQTT 3 publish of QoS 1 or 2 closes its connection, unless "
       "mqtt.acknowledge_denied is set"};
   std::set<std::pair<std::string, std::string>> clients;
   for (const DenialInfo& one : recent.denials) {
-    if (one.action != "publish" || one.topic.starts_with(topic::kBridgeStates) ||
+    if ((one.action != "publish" && !one.topic.empty()) ||
+        one.topic.starts_with(topic::kBridgeStates) ||
         !clients.emplace(one.tenant, one.client_id).second || clients.size() > kNamedMax)
       continue;
-    notes.push_back("that may affect the client " + problem::shown(one.client_id) +
-                    " of the tenant " + one.tenant + ", which may not publish to " +
-                    problem::shown(one.topic));
+    notes.push_back(kMayAffect + ("the client " + problem::shown(one.client_id)) +
+                    " of the tenant " + one.tenant +
+                    (one.topic.empty()
+                         ? ": " + one.rule
+                         : ", which may not publish to " + problem::shown(one.topic)));
   }
   if (clients.size() > kNamedMax || recent.more) notes.emplace_back("`skald ctl denials` has more");
   return notes;

@@ -59,19 +59,30 @@ std::vector<std::string> topics_of_both(std::string_view a, std::string_view b) 
 
 RightsChange::RightsChange(const auth::Directory& before, const auth::Directory& after,
                            const auth::Identity& identity, std::string_view client_id,
-                           std::uint64_t now_ms) {
+                           std::uint64_t now_ms, bool is_tolerated) {
   if (identity.is_own()) return;
   const auto look_at = [&](const std::string& key) {
     if (before.records()->find(key) != after.records()->find(key))
       subjects_.push_back(subject_of(key));
   };
+  const auto look_at_first = [&](records::Kind kind) {
+    after.records()->scan(records::key_of(kind), {}, [&](std::string_view name, auto) {
+      look_at(records::key_of(kind, name));
+      return false;
+    });
+  };
   look_at(auth::stored_user_key(identity.tenant, identity.user));
-  for (const std::string_view role : pieces_of(before.policy_of_user(identity).roles, ','))
+  const auth::Policy own = before.policy_of_user(identity);
+  for (const std::string_view role : pieces_of(own.roles, ','))
     look_at(records::key_of(records::Kind::role, role));
+  if (is_tolerated && !after.admits_anonymous(true)) look_at_first(records::Kind::user);
+  is_shut_out_ = subjects_.empty() && own.roles != after.policy_of_user(identity).roles;
+  if (is_shut_out_) look_at_first(records::Kind::role);
   if (subjects_.empty() || before.why_barred(identity, client_id) != nullptr ||
       auth::is_client_banned(*before.records(), identity.tenant, identity.user, client_id, now_ms))
     return;
-  is_barred_ = after.why_barred(identity, client_id) != nullptr;
+  is_barred_ = after.why_barred(identity, client_id) != nullptr ||
+               (is_tolerated && !after.admits_anonymous(true));
   if (is_barred_) return;
   const auth::Policy old = before.policy_of(identity), next = after.policy_of(identity);
   for (const auth::Policy* policy : {&old, &next}) {
@@ -96,6 +107,10 @@ RightsChange::RightsChange(const auth::Directory& before, const auth::Directory&
 
 std::optional<RightsChange::Loss> RightsChange::of_login() const {
   return is_barred_ ? std::optional(Loss{subjects_.front()}) : std::nullopt;
+}
+
+std::optional<RightsChange::Loss> RightsChange::of_default_role() const {
+  return is_shut_out_ ? std::optional(Loss{subjects_.front()}) : std::nullopt;
 }
 
 std::optional<RightsChange::Loss> RightsChange::of(auth::Action action,

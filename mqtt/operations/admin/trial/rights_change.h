@@ -22,8 +22,10 @@ class RightsChange {
   };
 
   /// Both directories, and the rules of the identity's login, must outlive this object.
+  /// `is_tolerated`: it is anonymous, and is admitted only while there are no users.
   RightsChange(const auth::Directory& before, const auth::Directory& after,
-               const auth::Identity& identity, std::string_view client_id, std::uint64_t now_ms);
+               const auth::Identity& identity, std::string_view client_id, std::uint64_t now_ms,
+               bool is_tolerated);
 
   /// False if the client is sure to lose nothing.
   bool matters() const { return is_barred_ || old_; }
@@ -31,6 +33,8 @@ class RightsChange {
   std::size_t rules() const { return rules_; }
   /// The client may no longer connect. It then has no other losses.
   std::optional<Loss> of_login() const;
+  /// The client has no role, and the first one takes all its permissions.
+  std::optional<Loss> of_default_role() const;
   std::optional<Loss> of(auth::Action action, std::string_view topic) const;
   /// The client may no longer make this subscription, or no longer receive some of its topics.
   std::optional<Loss> of_subscription(std::string_view subscription) const;
@@ -41,6 +45,7 @@ class RightsChange {
 
   std::vector<std::string> subjects_;  // the changed records that apply to the client
   bool is_barred_ = false;
+  bool is_shut_out_ = false;
   std::size_t rules_ = 0;
   std::optional<auth::Rights> old_, new_;  // set if they differ
   std::vector<std::string> filters_;       // of the changed rules about receiving

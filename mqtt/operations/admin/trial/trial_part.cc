@@ -30,9 +30,11 @@ Part TrialPart::finish(const std::string& position) {
   return {std::move(found), ends ? "" : std::to_string(until_us_) + " " + position};
 }
 
-RightsChange TrialPart::change_of(const auth::Identity& identity, std::string_view client_id) {
+RightsChange TrialPart::change_of(const auth::Identity& identity, std::string_view client_id,
+                                  bool is_welcome) {
   constexpr std::size_t kRulesLikeAClient = 16;
-  RightsChange change(*before_, *after_, identity, client_id, node_.now_ms());
+  RightsChange change(*before_, *after_, identity, client_id, node_.now_ms(),
+                      !is_welcome && identity.user.empty() && before_->admits_anonymous(true));
   spend(change.rules() / kRulesLikeAClient);
   return change;
 }

@@ -35,7 +35,9 @@ class TrialPart {
   /// `position` is empty at the end of the walk.
   Part finish(const std::string& position);
 
-  RightsChange change_of(const auth::Identity& identity, std::string_view client_id);
+  /// `is_welcome`: its listener always admits anonymous clients, or it is not connected.
+  RightsChange change_of(const auth::Identity& identity, std::string_view client_id,
+                         bool is_welcome = true);
   /// An absent session knows only its user. If default roles apply to it, this returns the change
   /// for each listener and login method that it may use. It leaves out those that do not matter.
   std::vector<RightsChange> changes_of_absent(const ClientName& name, std::string_view user);
