@@ -128,7 +128,9 @@ HttpRequest http_request(const Rows& rows, const config::SinkOptions& options) {
     all.push_back((is_v3 ? "Authorization: Bearer " : "Authorization: Token ") + options.token);
   }
   if (sends_bare_payloads(options) && !rows.empty()) {
-    for (std::string& one : headers_of_payload(*rows[0], options)) all.push_back(std::move(one));
+    // libcurl leaves out "Name: ", and sends an empty header for "Name;".
+    for (const std::string& one : headers_of_payload(*rows[0], options))
+      all.push_back(one.ends_with(": ") ? one.substr(0, one.size() - 2) + ";" : one);
   }
   return request;
 }
