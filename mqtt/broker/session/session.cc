@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "config/base/assert.h"
+#include "mqtt/broker/session/correlations.h"
 #include "mqtt/broker/session/persistent.h"
 #include "mqtt/broker/session/session_write.h"
 #include "mqtt/protocol/codec/encoder.h"
@@ -321,8 +322,7 @@ void Session::refuse(ReasonCode reason, End end, const char* why) {
   end_ = end;
   set_end_message(why);
   if (!codec::passes_by_itself(reason)) write_control(connack);
-  connect_->password.reset();  // the rest of the CONNECT is kept for the log
-  connect_->will.reset();
+  connect_->will.reset();  // the rest of the CONNECT is kept for the log
 }
 
 void Session::close(ReasonCode reason, End end, const char* why, std::string_view server) {
