@@ -88,6 +88,12 @@ admin::Answer ProcessParts::part(const admin::SkipBlockingMessage& command) {
                      ", unless a try that is under way succeeds"};
 }
 
+admin::Answer ProcessParts::part(const admin::ForgetClients& erasure) {
+  node_.sinks.erased(erasure.tenant);
+  node_.bridges.erased(erasure.tenant);
+  return admin::Done{};
+}
+
 admin::Answer ProcessParts::part(const admin::ListBackups&) {
   admin::Backups found;
   if (const auto own = node_.backups.newest())

@@ -9,6 +9,7 @@
 
 #include "actors/state/node_state.h"
 #include "mqtt/operations/admin/operations/debugging.h"
+#include "mqtt/operations/admin/operations/erasure.h"
 #include "mqtt/operations/admin/operations/maintenance.h"
 
 namespace skald::actors {
@@ -35,6 +36,7 @@ class ProcessParts {
   admin::Answer part(const admin::ListBridges&);
   admin::Answer part(const admin::SkipBlockingMessage& command);
   admin::Answer part(const admin::ListSinks&) { return admin::Sinks{{}, node_.sinks.all()}; }
+  admin::Answer part(const admin::ForgetClients& erasure);
   admin::Answer part(const admin::ListBackups&);
   admin::Answer part(const admin::SetLogLevel& command);
   admin::Answer part(const admin::SetFailPoints& command);

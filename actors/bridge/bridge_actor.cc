@@ -105,6 +105,10 @@ void BridgeActor::tick() {
 
 void BridgeActor::settle() {
   if (!core_) return;
+  ClientStream& remote = *streams_[Side::remote];
+  if (node_.bridges.take_erased(core_->settings().options.name) &&
+      core_->drop_copies(remote.taken() - remote.acknowledged(), now_ms()))
+    remote.abort();
   bool more = true;
   for (int turns = 0; more && turns < kTurns; ++turns) {
     more = false;
@@ -182,7 +186,8 @@ void BridgeActor::report() {
                      .sent_stuck = core_->is_stuck(Side::local) ? 1U : 0U,
                      .received_stuck = core_->is_stuck(Side::remote) ? 1U : 0U,
                      .troubles = core_->troubles(),
-                     .remote_text = core_->remote_text()});
+                     .remote_text = core_->remote_text(),
+                     .tenant = core_->settings().tenant()});
   actor_stats().say(core_->settings().options.name +
                     (core_->is_up() ? ": connected" : ": not connected"));
 }

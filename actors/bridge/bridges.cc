@@ -2,6 +2,7 @@
 
 #include "actors/bridge/bridge_actor.h"
 #include "actors/state/node_view.h"
+#include "mqtt/access/records/notes.h"
 #include "mqtt/connectors/bridge/routes.h"
 
 namespace skald::actors {
@@ -38,6 +39,11 @@ void Bridges::set(const config::Options& options, const caf::actor& acceptor) {
     settings->level = level;
     settings->retained = [&node = node_, tenant = settings->tenant()](std::string_view topic) {
       return retained_at(node, tenant, topic);
+    };
+    settings->was_erased = [&node = node_, tenant = settings->tenant()](std::string_view topic) {
+      return node.records.newest()
+          ->find(records::erased_topics_key())
+          .contains(records::digest_of_topic(tenant, topic));
     };
     settings->has_routes = [&node = node_, routes = bridge::Routes(*settings)] {
       return routes.are_set_in(NodeView(node).receivers().routes);

@@ -140,6 +140,13 @@ void ClientStream::fail(std::string why) {
   why_ = std::move(why);
 }
 
+void ClientStream::abort() {
+  const linger at_once{1, 0};
+  if (std::exchange(state_, State::failed) == State::open)
+    setsockopt(transport_->fd(), SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
+  close();
+}
+
 void ClientStream::close() {
   if (state_ == State::open) {
     flush();

@@ -43,6 +43,8 @@ class ClientStream final : public client::Stream {
   void poll();
   /// Sends as much as possible without blocking, then closes the connection.
   void close();
+  /// Closes the connection, and discards all that TCP has not sent yet.
+  void abort();
 
   State state() const { return state_; }
   bool is_open() const override { return state_ == State::open; }

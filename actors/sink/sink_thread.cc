@@ -71,6 +71,7 @@ void SinkThread::run() {
 void SinkThread::step() {
   const bool is_here = runs_here();
   if (!is_here && core_.is_connected()) core_.close("another node runs it", now_ms());
+  if (is_erased(true)) core_.drop_copies(now_ms());
   if (!core_.is_connected()) hang_up();
   if (!is_here && !core_.keeps_lines()) target_.reset();
   if (is_here && !socket_ && core_.wants_node(now_ms())) {
@@ -81,7 +82,7 @@ void SinkThread::step() {
   core_.skip(take_skip(), now_ms());
   report();
   exchange();
-  if (is_stopping_) return;
+  if (is_stopping_ || is_erased(false)) return;
   if (const std::optional<sink::Batch> batch = core_.next(now_ms())) send(*batch);
 }
 
@@ -119,7 +120,8 @@ void SinkThread::exchange() {
 void SinkThread::send(const sink::Batch& batch) {
   sends_messages_ = !batch.empty();
   const auto is_wanted = [this] {
-    if (sends_messages_) return !is_cancelled_;
+    // A target that works has the batch already, and would get it twice.
+    if (sends_messages_) return !is_cancelled_ && !(core_.target_fails() && is_erased(false));
     return !is_stopping_ && (core_.keeps_lines() || runs_here());
   };
   if (!target_) {
@@ -146,6 +148,11 @@ bool SinkThread::runs_here() {
 std::string SinkThread::take_skip() {
   const std::lock_guard lock(mutex_);
   return host_ ? host_->status->take_skip(options_.name) : "";
+}
+
+bool SinkThread::is_erased(bool takes) {
+  const std::lock_guard lock(mutex_);
+  return host_ && host_->status->is_erased(options_.name, takes);
 }
 
 void SinkThread::report() {

@@ -52,6 +52,7 @@ class SinkThread : public std::enable_shared_from_this<SinkThread> {
   void send(const sink::Batch& batch);
   bool runs_here();
   std::string take_skip();
+  bool is_erased(bool takes);
   void report();
   std::uint64_t now_ms() const;
 

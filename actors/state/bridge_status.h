@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <mutex>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -24,6 +25,7 @@ struct BridgeStats {
   std::uint64_t received_stuck = 0;
   std::vector<std::string> troubles{};  // current problems, worded for operators
   std::string remote_text{};            // bridge::Bridge::remote_text()
+  std::string tenant{};
 };
 
 /// Holds the latest stats of each bridge, and the names of those on other nodes. Thread-safe.
@@ -31,11 +33,25 @@ class BridgeStatus {
  public:
   void set(const std::string& bridge, const BridgeStats& stats) {
     const std::lock_guard lock(mutex_);
-    stats_[bridge] = stats;
+    if (!erased_.contains(bridge)) stats_[bridge] = stats;
   }
   void drop(const std::string& bridge) {
     const std::lock_guard lock(mutex_);
     stats_.erase(bridge);
+  }
+  /// Like SinkStatus::erased().
+  void erased(const std::string& tenant) {
+    const std::lock_guard lock(mutex_);
+    for (auto& [name, stats] : stats_) {
+      if (stats.tenant != tenant) continue;
+      erased_.insert(name);
+      stats.troubles.clear();
+      stats.remote_text.clear();
+    }
+  }
+  bool take_erased(const std::string& bridge) {
+    const std::lock_guard lock(mutex_);
+    return erased_.erase(bridge) > 0;
   }
   std::map<std::string, BridgeStats> all() const {
     const std::lock_guard lock(mutex_);
@@ -54,6 +70,7 @@ class BridgeStatus {
  private:
   mutable std::mutex mutex_;
   std::map<std::string, BridgeStats> stats_;
+  std::set<std::string> erased_;
 };
 
 }  // namespace skald::actors

@@ -4,6 +4,7 @@
 #include <map>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -17,12 +18,27 @@ class SinkStatus {
  public:
   void set(const admin::SinkInfo& sink) {
     const std::lock_guard lock(mutex_);
-    sinks_[sink.name] = sink;
+    if (!erased_.contains(sink.name)) sinks_[sink.name] = sink;
   }
   void drop(const std::string& name) {
     const std::lock_guard lock(mutex_);
     sinks_.erase(name);
     skips_.erase(name);
+  }
+  /// Asks the tenant's sinks to drop their copies of messages. What quotes one is gone at once,
+  /// because a sink may be waiting for its target.
+  void erased(const std::string& tenant) {
+    const std::lock_guard lock(mutex_);
+    for (auto& [name, sink] : sinks_) {
+      if (sink.tenant != tenant) continue;
+      erased_.insert(name);
+      sink.remote_text = sink.blocked_id = sink.blocked_topic = sink.without_birth_topic = "";
+    }
+  }
+  /// True if the sink has been asked so. With `takes`, it does that now.
+  bool is_erased(const std::string& name, bool takes) {
+    const std::lock_guard lock(mutex_);
+    return takes ? erased_.erase(name) > 0 : erased_.contains(name);
   }
   /// Asks the sink to skip the message that blocks it, and returns its state. Absent if no message
   /// blocks it on this node.
@@ -52,6 +68,7 @@ class SinkStatus {
   mutable std::mutex mutex_;
   std::map<std::string, admin::SinkInfo> sinks_;
   std::map<std::string, std::string> skips_;  // message ids, by sink
+  std::set<std::string> erased_;
 };
 
 }  // namespace skald::actors

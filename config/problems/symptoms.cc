@@ -9,7 +9,6 @@
 namespace skald::problem {
 namespace {
 
-constexpr std::size_t kNameBytes = 160;
 constexpr std::size_t kDetailBytes = 600;
 
 std::string safe(std::string_view text, std::size_t bytes_max) {

@@ -18,6 +18,7 @@ namespace skald::problem {
 
 enum class Kind : std::uint8_t;  // kinds.h
 
+inline constexpr std::size_t kNameBytes = 160;
 inline constexpr std::size_t kSubjectsMax = 10;
 inline constexpr std::size_t kTenantsMax = 256;
 /// The subjects of one cause are counted up to this number.

@@ -129,6 +129,10 @@ void Broker::stop() {
 bool Broker::is_idle() const { return self_->rounds.is_idle(); }
 Connections& Broker::connections() { return self_->connections; }
 const std::shared_ptr<Stories>& Broker::stories() const { return self_->stories; }
+void Broker::drop_read_ahead(Connection& client) {
+  self_->sessions.drop_read_ahead(client);
+  if (self_->readers.serves(client)) self_->readers.drop_read_ahead(client);
+}
 Traffic& Broker::traffic() { return self_->traffic; }
 Subscriptions& Broker::subscriptions() { return self_->subscriptions; }
 StorageAccounts& Broker::accounts() { return self_->loop.accounts; }

@@ -117,6 +117,8 @@ class Broker {
   /// withdrawn ones. Call it before on_login_verdict() for a token of a new key.
   void on_issuer_keys(const std::vector<std::uint64_t>& keys);
   FileEdits& file_edits();
+  /// After an erasure: the stored messages that were read ahead for the client are read again.
+  void drop_read_ahead(Connection& client);
 
   /// Call this every tick_period_ms(). `now_us` comes from a monotonic clock.
   void tick(std::uint64_t now_us);

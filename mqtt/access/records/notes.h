@@ -1,5 +1,5 @@
 // Notes: records that nodes write for each other. They change nobody's rights, so they count in
-// neither version_of() nor revision_of(). Each holds a number.
+// neither version_of() nor revision_of(). Most hold a number.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +10,7 @@
 #include "config/base/hex.h"
 #include "config/base/ids.h"
 #include "mqtt/access/records/command.h"
+#include "mqtt/protocol/publication.h"
 
 namespace skald::records {
 
@@ -21,6 +22,15 @@ inline std::string earlier_rewrite_key() { return key_of(Kind::note, "rewrite-be
 /// Exists from the beginning of an erasure by this tenant's token until its end.
 inline std::string erasing_key(std::string_view tenant) {
   return key_of(Kind::note, "erasing/").append(tenant);
+}
+/// The digest_of_topic() of each retained message that operators have erased, the newest last. So
+/// no bridge fetches it again.
+inline std::string erased_topics_key() { return key_of(Kind::note, "erased-topics"); }
+inline constexpr std::size_t kErasedTopicsBytes = 80'000;
+inline std::string digest_of_topic(std::string_view tenant, std::string_view topic) {
+  std::string digest;
+  put_be64(digest, mqtt::persistent_epoch(tenant, topic).node.value);
+  return digest;
 }
 /// The newest order that the node has carried out. Without a node: their prefix.
 inline std::string rewritten_key(NodeId node = {}) {

@@ -35,6 +35,8 @@ void InputRouter::on_inbox_batch(const InboxBatch& inbox_batch) {
     parts_.attachments.settled(one.owner.session);
   for (const queue::Claims& claims : inbox_batch.claims) parts_.consumers.hear(claims);
   for (const queue::Transfer& one : inbox_batch.transfers) parts_.intents.transfer(one);
+  // Their queue offers those again that it still has.
+  for (const std::string& tenant : inbox_batch.recalled) parts_.due.recall(tenant);
   for (const auto& [range, one] : inbox_batch.reroutes) parts_.intents.reroute(range, one);
   for (const auto& [range, one] : inbox_batch.resignations) parts_.intents.resign(range, one);
   for (const auto& [range, one] : inbox_batch.streams) parts_.streams.spread(range, one);
@@ -43,6 +45,7 @@ void InputRouter::on_inbox_batch(const InboxBatch& inbox_batch) {
   for (const inbox::Name& name : inbox_batch.swept)
     loop_.tell_tracer(trace::What::dropped, name.tenant, {}, name.client_id,
                       "queued messages have expired");
+  loop_.ready.other_records.append_range(inbox_batch.records);
   for (const auto& [range, will] : inbox_batch.wills) {
     if (!parts_.lease.hold(range, will)) parts_.wills.publish(range, will);
   }

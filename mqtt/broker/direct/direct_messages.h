@@ -2,7 +2,8 @@
 // transient sessions and reports their outcomes, and it catches the answers of all clients.
 //
 // A part of the loop's broker. An answer is a publish on the message's Response Topic, on the
-// connection that was sent the message. So no other client can forge it.
+// connection that was sent the message. So no other client can forge it, and
+// session::Correlations tells it from the answers to other publishers.
 //
 // Bounds: a connection has at most kOpenMax unfinished messages; further ones get no_room. They
 // count in LoopState::transit_memory until they are sent. It awaits as many answers; then it
@@ -36,7 +37,8 @@ class DirectMessages final : public MessageSource {
       await_answer(client, message);
   }
 
-  /// Call this for each publish of a client that it serves(), unless that is refused at once.
+  /// Call this for each publish of a client that it serves(), unless that is refused at once, or
+  /// may answer another message.
   void published(Connection& client, const mqtt::PublicationView& publish);
 
   void send(Connection& client) override;

@@ -20,6 +20,7 @@
 #include "mqtt/access/auth/login_scheduler.h"
 #include "mqtt/access/auth/service_rights.h"
 #include "mqtt/access/auth/token.h"
+#include "mqtt/access/records/command.h"
 #include "mqtt/broker/dispatch/node_routes.h"
 #include "mqtt/protocol/publication.h"
 #include "mqtt/state/dist/types.h"
@@ -90,12 +91,15 @@ struct InboxBatch {
   std::vector<inbox::StreamAnswer> fetched{};  // one for each inbox::StreamQuestion
   /// Partitions whose stream may exceed its max_bytes; see DeclaredStreams::weigh().
   std::vector<std::pair<inbox::Name, stream::Declaration>> unweighed{};
+  std::vector<std::string> recalled{};  ///< see queue::Step::recalled
+  records::Changes records{};  ///< for Ready::other_records, because this store cannot write them
 
   bool empty() const {
     return deliveries.empty() && evictions.empty() && settled.empty() && waiting.empty() &&
            wills.empty() && ranges.empty() && claims.empty() && transfers.empty() &&
            reroutes.empty() && resignations.empty() && events.empty() && swept.empty() &&
-           streams.empty() && fetched.empty() && unweighed.empty();
+           streams.empty() && fetched.empty() && unweighed.empty() && recalled.empty() &&
+           records.empty();
   }
 };
 /// Broker or route keeper -> inbox store: reports finished intents, so that they are not repeated.
@@ -104,6 +108,7 @@ struct IntentsDone {
   RangeId range;
   std::vector<std::uint64_t> intents;
   std::vector<std::uint64_t> events{};  ///< the numbers of the finished presence events
+  bool is_postponed = false;            ///< the intents are wills that must be tried again
 };
 
 /// Broker -> inbox store: asks for the state of a session. Answered by SessionStateFound. The

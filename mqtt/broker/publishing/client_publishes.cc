@@ -6,6 +6,7 @@
 #include "mqtt/broker/dispatch/stored_receivers.h"
 #include "mqtt/broker/publishing/publisher_properties.h"
 #include "mqtt/broker/publishing/sparkplug.h"
+#include "mqtt/broker/session/correlations.h"
 #include "mqtt/protocol/codec/reasons.h"
 
 namespace skald::broker {
@@ -95,7 +96,10 @@ bool ClientPublishes::admits_delay(Connection& from, mqtt::PublicationView& publ
   publication.info.retains_later = std::exchange(publication.info.retain, false);
   const char* const why =
       topic::fault_of_delay(publication.topic, loop_.node.shared.wall_time().of(loop_.now_ms));
-  if (why == nullptr) return true;
+  if (why == nullptr) {
+    loop_.owners.note_possession(*from.identity());
+    return true;
+  }
   loop_.rights.report_denial(from, auth::Action::publish, publication.topic, why);
   return refuse(from, publication, ReasonCode::topic_name_invalid, why);
 }
@@ -179,6 +183,7 @@ bool ClientPublishes::submit(Connection& from, const mqtt::PublicationView& publ
   Publish publish = begin(from, publication);
   publish.match = match;
   const auth::UserLimits& limits = loop_.rights.limits(from.access(), publish.author.client_id);
+  publish.author.generation = from.generation;
   publish.author.most_delayed =
       static_cast<std::uint32_t>(std::min<std::uint64_t>(limits.delayed_messages, UINT32_MAX));
   if (limits.stored_bytes_per_second != 0) [[unlikely]] {
@@ -196,6 +201,11 @@ void ClientPublishes::receive(Connection& from, mqtt::PublicationView& publicati
   const bool is_sample =
       parts_.traffic.published(publication.tenant, session.client_id(), publication);
   if (!passes_checks(from, publication)) return;
+  std::string restored;
+  const session::Correlations* const correlations = session.correlations();
+  const bool may_answer =
+      correlations == nullptr ||
+      correlations->take_answer(publication, session.unmounted(publication.topic), restored);
   if (is_sample) [[unlikely]]
     parts_.traffic.keep_value(from.identity(), session.client_id(), publication);
   if (session.limits().publisher_properties) [[unlikely]] {
@@ -205,7 +215,7 @@ void ClientPublishes::receive(Connection& from, mqtt::PublicationView& publicati
       return void(refuse(from, publication, ReasonCode::quota_exceeded, kTooManyProperties));
   }
   if (!pass_on(from, publication)) return;
-  if (from.sources != 0 && parts_.direct.serves(from)) [[unlikely]]
+  if (from.sources != 0 && may_answer && parts_.direct.serves(from)) [[unlikely]]
     parts_.direct.published(from, publication);
   loop_.settle_pressed(session);
   if (publication.topic.size() + publication.properties.size() < kLargeHeadBytes) [[likely]]

@@ -25,6 +25,10 @@ void StandIns::add(std::string_view tenant, Origin origin, Job job) {
   wake();
 }
 
+void StandIns::cancel(const std::string& tenant, Origin origin) {
+  for (Job& job : groups_[{tenant, origin}].jobs) job.until_ms = 0;
+}
+
 void StandIns::submit(Publish&& publish, Settled settled) {
   session::Session& session = current_->session;
   const std::size_t lent = DeferredAck::credit_for(publish.publication.size_bytes());

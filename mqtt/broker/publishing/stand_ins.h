@@ -55,6 +55,8 @@ class StandIns {
 
   /// The job begins at the end of the round at the earliest.
   void add(std::string_view tenant, Origin origin, Job job);
+  /// Lets the jobs that wait time out.
+  void cancel(const std::string& tenant, Origin origin);
   /// Only for Job::step. Sets the session and the completion of the publish.
   void submit(Publish&& publish, Settled settled);
 

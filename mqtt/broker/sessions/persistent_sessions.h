@@ -56,6 +56,7 @@ class PersistentSessions {
   void leave(Connection& connection);
   /// Removes all pointers to the connection.
   void drop(Connection& connection);
+  void drop_read_ahead(const Connection& connection) { ahead_.erase(connection.session_id); }
   void tick();
   const LeaderChanges& leader_changes() const { return leader_changes_; }
 

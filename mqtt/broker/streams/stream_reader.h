@@ -39,6 +39,8 @@ class StreamReader {
   void tick();
   /// Sends and fetches nothing while it is paused. Acks still count.
   void pause(bool pauses);
+  /// The buffered messages are fetched again.
+  void drop_messages();
   void set_granted(const session::Session::Subscription& granted) { granted_ = granted; }
   void set_rate(std::uint32_t replay_rate) { replay_rate_ = replay_rate; }
 
@@ -65,7 +67,6 @@ class StreamReader {
   bool send_one(session::WireForms& forms, stream::Cursor& cursor);
   bool is_within_rate();
   void resize_buffer();
-  void drop_messages();
 
   LoopState& loop_;
   StreamFetches& fetches_;

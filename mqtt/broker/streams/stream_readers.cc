@@ -166,6 +166,11 @@ void StreamReaders::review(Connection& connection) {
     reader->pause(!reader->is_subscribed || !loop_.rights.may_consume(connection, filter));
 }
 
+void StreamReaders::drop_read_ahead(const Connection& connection) {
+  for (const auto& [filter, reader] : clients_.at(connection.session_id).by_filter)
+    reader->drop_messages();
+}
+
 // -- ending
 
 /// The reader of a persistent session stays for its acks, which move its position.

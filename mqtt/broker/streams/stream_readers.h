@@ -59,6 +59,7 @@ class StreamReaders final : public MessageSource {
   using Started = std::function<void(dispatch::SubscribeOutcome)>;
   /// `started` may be called at once.
   void start(const Wanted& wanted, Started started);
+  void drop_read_ahead(const Connection& connection);
   /// Handles an UNSUBSCRIBE.
   void stop(std::uint64_t session, const std::string& filter);
   void resume(Connection& connection) override;

@@ -264,6 +264,23 @@ void Bridge::stored(const DeadLetter& letter, bool is_stored, std::uint64_t now_
        now_ms);
 }
 
+bool Bridge::drop_copies(std::uint64_t unsent, std::uint64_t now_ms) {
+  // An erasure's last round begins this long after its first, so younger messages are not of it.
+  constexpr std::uint64_t kPromptMs = 200, kPromptBytes = 64 << 10;
+  constexpr const char* kWhy = "messages are erased";
+  const Request* oldest = relay_.pending(Side::remote).longest_waiting();
+  const bool is_behind =
+      phase_ == Phase::up &&
+      (!troubles().empty() || (oldest && now_ms >= oldest->since_ms + kPromptMs) ||
+       unsent > (now_ms >= moved_ms_ + kPromptMs ? 0 : kPromptBytes));
+  if (is_behind) down(kWhy, now_ms);
+  if (why_down_.contains('"')) why_down_ = kWhy;
+  for (const Side side : {Side::local, Side::remote}) relay_.pending(side).forget();
+  stuck_ = {};
+  remote_text_.clear();
+  return is_behind;
+}
+
 // -- connections
 
 void Bridge::connected(Side side, std::uint64_t now_ms) {

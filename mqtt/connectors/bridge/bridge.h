@@ -63,6 +63,10 @@ class Bridge {
   void connected(Side side, std::uint64_t now_ms);
   /// Call this when `side` could not be reached, or its connection has ended.
   void closed(Side side, const std::string& why, std::uint64_t now_ms);
+  /// After an erasure: forgets quotes. A bridge that is behind also starts over, so that its node
+  /// sends again what is left. It then returns true, and the caller must discard the bytes for the
+  /// other broker, of which TCP has not acknowledged `unsent`.
+  bool drop_copies(std::uint64_t unsent, std::uint64_t now_ms);
   /// Processes complete packets from the start of `in` while reads(side) is true. Returns the
   /// number of bytes consumed.
   std::size_t received(Side side, std::string_view in, std::uint64_t now_ms);

@@ -57,6 +57,7 @@ Relay::Relay(const Settings& settings)
     : topics_(settings.options, settings.level),
       tenant_(settings.tenant()),
       stored_(settings.retained),
+      was_erased_(settings.was_erased),
       state_topic_(settings.local_state_topic()),
       watches_(PendingRequests(settings.options.set_aside_after),
                PendingRequests(settings.options.set_aside_after)),
@@ -145,15 +146,16 @@ Relay::Outcome Relay::publish(const Arrival& arrival, const client::Event& event
   return {};
 }
 
-/// True for a copy that the node retains already, and for about as long. An old session may have
-/// queued live messages of QoS 1 and 2, which look the same.
+/// True for a copy that the node has erased, or retains already and for about as long. An old
+/// session may have queued live messages of QoS 1 and 2, which look the same.
 bool Relay::is_known_copy(const codec::PublishView& message, std::string_view local_topic) const {
   constexpr std::uint64_t kRoundingS = 2;
   if (!message.retain || !copies_.is_copy(message.topic) ||
       (message.qos != QoS::at_most_once && !link_to(Side::remote).fresh))
     return false;
   const auto [stored, left_s] = stored_(local_topic);
-  return stored && stored.has_payload(message.payload) &&
+  if (!stored) return was_erased_(local_topic);
+  return stored.has_payload(message.payload) &&
          stored->properties().starts_with(message.forward_properties) &&
          left_s.has_value() == message.message_expiry_s.has_value() &&
          (!left_s || (*left_s > 0 && *left_s + kRoundingS >= *message.message_expiry_s));

@@ -137,6 +137,7 @@ class Relay {
   std::uint64_t former_ms_ = 0;
   const std::string tenant_;
   const decltype(Settings::retained) stored_;
+  const decltype(Settings::was_erased) was_erased_;
   const std::string state_topic_;  // the bridge's state topic at this node
   Both<PendingRequests> watches_;
   Both<Subscriber> subscribers_;

@@ -27,6 +27,8 @@ struct Settings {
   std::function<Retained(std::string_view topic)> retained = [](std::string_view) {
     return Retained{};
   };
+  /// True if an operator has erased the retained message of this topic at the local node.
+  std::function<bool(std::string_view topic)> was_erased = [](std::string_view) { return false; };
   /// True if the local node has set the routes to the bridge's session (routes.h).
   std::function<bool()> has_routes = [] { return true; };
 

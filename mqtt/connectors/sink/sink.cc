@@ -43,6 +43,11 @@ void Sink::close(const std::string& why, std::uint64_t now_ms) {
   connect_ms_ = now_ms + (lasts ? 8 * kReconnectMs : kReconnectMs);
 }
 
+void Sink::drop_copies(std::uint64_t now_ms) {
+  if (is_connected_) close("messages are erased", now_ms);
+  last_failure_.remote_text = stats_.remote_text = stats_.without_birth_topic = "";
+}
+
 std::size_t Sink::received(std::string_view in, std::uint64_t now_ms) {
   std::size_t taken = 0;
   while (is_connected_ && reads()) {

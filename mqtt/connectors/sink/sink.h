@@ -66,6 +66,9 @@ class Sink {
   void connected();
   /// Call when the connection has ended or must end. output() then has the last bytes to send.
   void close(const std::string& why, std::uint64_t now_ms);
+  /// After an erasure: closes, so that the queue sends again what is left, and forgets quotes.
+  void drop_copies(std::uint64_t now_ms);
+  bool target_fails() const { return target_fails_; }
   bool is_connected() const { return is_connected_; }
   bool reads() const {
     return batcher_.bytes() + client_.output().size() < 2 * std::size_t{options_.batch_bytes};

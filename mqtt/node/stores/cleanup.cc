@@ -8,6 +8,7 @@
 #include "config/base/utf8.h"
 #include "config/filters.h"
 #include "config/keys.h"
+#include "mqtt/access/records/notes.h"
 #include "mqtt/node/stores/erasure_match.h"
 #include "mqtt/node/stores/inbox_peers.h"
 #include "mqtt/node/stores/retain_service.h"
@@ -191,6 +192,8 @@ void fill_batch(Cleanup::Retained& retained, Cleanup& cleanup) {
                       : !is_ordered(order, **next, retained.taken_ms))
       continue;
     cleanup.counts.hits += order.erasure.has_value();
+    if (order.erasure && !order.erasure->is_by_tenant)
+      cleanup.erased_topics += records::digest_of_topic(order.selection.tenant, (*next)->topic());
     retained.batch.push_back(retain::Clear::Message::of(**next));
     bytes += retained.batch.back().topic.size();
   }

@@ -72,6 +72,7 @@ struct Cleanup {
   CleanupOrder order;
   std::deque<Stage> stages{};  ///< those that are left
   CleanupCounts counts{};
+  std::string erased_topics{};   ///< for records::erased_topics_key()
   bool may_have_erased = false;  ///< a step of an erasure has found something, or has failed
   bool has_failed = false;       ///< the last step must be repeated
   bool is_busy = false;          ///< the last step's range asks for a pause

@@ -113,6 +113,13 @@ bool Cleanups::notes_erasure(Job& job) {
 void Cleanups::end_erasure(Job& job) {
   const bool is_by_tenant = job.order.erasure->is_by_tenant;
   records::Changes changes{{records::erasing_key(job.order.selection.tenant)}};
+  if (const records::TableRef table = dist_.node().users().records;
+      table && !job.cleanup->erased_topics.empty()) {
+    std::string all =
+        std::string(table->find(records::erased_topics_key())) + job.cleanup->erased_topics;
+    all.erase(0, all.size() - std::min(all.size(), records::kErasedTopicsBytes));
+    changes.push_back({records::erased_topics_key(), std::move(all)});
+  }
   const auto done = [this, cleanup = job.cleanup](const Status& status) {
     cleanup->has_failed = !status;
     if (status) cleanup->stages.clear();

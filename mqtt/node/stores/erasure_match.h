@@ -11,6 +11,8 @@
 
 #include "config/base/json_writer.h"
 #include "config/filters.h"
+#include "config/problems/symptoms.h"
+#include "mqtt/access/auth/filters.h"
 #include "mqtt/protocol/topic/delayed.h"
 #include "mqtt/protocol/topic/reserved.h"
 #include "mqtt/state/inbox/deletion.h"
@@ -74,10 +76,18 @@ class ErasureMatch {
   bool has_any(std::string_view id, std::string_view user, std::string_view name) const {
     return has_client(id, user) || (!name.empty() && has_topic(name));
   }
+  /// Like has_topic(), but problem::shown() may have cut the name, at the start of a character.
+  bool has_shown_topic(std::string_view name) const {
+    if (name.size() + 4 <= problem::kNameBytes) return has_topic(name);
+    const std::string all = std::string(name.substr(0, name.rfind('/') + 1)) + "#";
+    return std::ranges::any_of(filters_, [&](const auto& one) { return auth::overlaps(one, all); });
+  }
   /// True if the text of a problem quotes a client, user or topic of the target.
   bool is_quoted_in(std::string_view text) const {
     bool found = false;
-    each_quoted(text, [&](std::string_view name, auto) { found |= has_any(name, name, name); });
+    each_quoted(text, [&](std::string_view name, auto) {
+      found |= has_client(name, name) || (!name.empty() && has_shown_topic(name));
+    });
     return found;
   }
   /// Judging a topic takes about as long as reading so many bytes.

@@ -299,20 +299,23 @@ class ErasureSearch {
   }
 
   /// An entry of the journal stays, but the names that clients have chosen become stars: all in a
-  /// problem that quotes the target, and the sampled topics that a command's losses quote. Returns
-  /// true if it has changed `entry`, which lies within `block`.
+  /// problem that quotes the target, and the topics in commands and in the operator's problems.
+  /// Returns true if it has changed `entry`, which lies within `block`.
   bool mask_names(std::string& block, std::string_view entry) {
     journal::Event event;
     if (!journal::kFormat.read(entry, event)) return false;
     cost_bytes_ += match_.cost_of(event.text);
     std::string_view text = entry.substr(entry.find(event.text), event.text.size());
-    const bool is_problem = event.kind <= journal::Kind::resolved &&
-                            event.tenant == question_.problems_of && match_.is_quoted_in(text);
-    if (!is_problem && event.kind != journal::Kind::command) return false;
+    const bool of_problems = event.kind <= journal::Kind::resolved;
+    const bool is_problem =
+        of_problems && event.tenant == question_.problems_of && match_.is_quoted_in(text);
+    if (of_problems ? !is_problem && !event.tenant.empty() : event.kind != journal::Kind::command)
+      return false;
     if (!is_problem) text.remove_prefix(std::min(text.size(), text.find(" on \"")));
     bool has_changed = false;
     each_quoted(text, [&](std::string_view name, std::string_view place) {
-      if (place.find_first_not_of('*') == place.npos || !(is_problem || match_.has_topic(name)))
+      if (place.find_first_not_of('*') == place.npos ||
+          !(is_problem || match_.has_shown_topic(name)))
         return;
       std::fill_n(block.begin() + (place.data() - block.data()), place.size(), '*');
       has_changed = true;

@@ -42,6 +42,8 @@ void InboxReplica::applied() {
   out_.grown.merge(machine.take_grown());
   inbox::StateMachine::Swept swept = machine.take_swept();
   service_.store().expired(swept.bytes);
+  // Also on a follower, which may just have been the leader.
+  if (service_.epoch().number) out_.batches[0].recalled.append_range(swept.recalled);
   if (!swept.sessions.empty() && range().leads_up_to_date() && service_.epoch().number) {
     for (inbox::Name& name : swept.sessions) out_.batches[0].swept.push_back(std::move(name));
   }
@@ -129,6 +131,8 @@ void InboxReplica::tick() {
     leads_ = false;
     expiry_search_ = {};
     members_ = {};
+    wills_ = {};
+    owners_.reset();
     found_.clear();
     // This replica no longer leads, so it cannot mark further presence events as published. Keep
     // only the events already proposed; the next leader publishes the rest again.
@@ -136,6 +140,7 @@ void InboxReplica::tick() {
     return;
   }
   if (!leads_) wake_delayed();
+  review_owners();
   if (Node& node = service_.node(); found_.empty() && must_limit_expiries())
     found_ = expiry_search_.step(inbox_of(range()), node.expiry_limits(), node.now_us());
   if (found_.empty() && !proposing_)
@@ -152,9 +157,51 @@ void InboxReplica::review_backlogs() {
   if (found_.empty()) found_ = std::move(due);
 }
 
-std::vector<problem::Symptom> InboxReplica::look_at_backlogs() {
+std::vector<problem::Symptom> InboxReplica::look_around() {
   review_backlogs();  // what it finds makes the range busy, so the next tick proposes it
-  return backlogs_.take_symptoms();
+  std::vector<problem::Symptom> all = backlogs_.take_symptoms();
+  if (!range().leads_up_to_date()) return all;
+  review_owners();
+  const auth::DirectoryRef known = users();
+  for (inbox::PublishWill& will :
+       wills_.take_due(inbox_of(range()), service_.node(), service_.store().wall_ms()))
+    pass_will(std::move(will), known.get());
+  if (problem::Symptoms symptoms; owners_ && known) {
+    owners_->report(*known, symptoms);
+    all.append_range(symptoms.take());
+  }
+  return all;
+}
+
+/// Null unless the records are current.
+auth::DirectoryRef InboxReplica::users() {
+  const Node::Users users = service_.node().users();
+  return users.files ? users.files->with(users.records) : nullptr;
+}
+
+void InboxReplica::review_owners() {
+  if (!range().descriptor().boundary.start.empty() || !service_.epoch().number) return;
+  if (!owners_) owners_ = std::make_shared<OwnerReview>();
+  owners_->step(service_, out_.batches[0].records);
+}
+
+inbox::SearchAnswer InboxReplica::find_owners(const inbox::SearchQuestion& question) {
+  const auth::DirectoryRef known = users();
+  if (!known || !range().leads_up_to_date()) return {};
+  return stores::find_owners(inbox_of(range()), range().descriptor().boundary, *known, question,
+                             found_);
+}
+
+/// Without `users`, the loop decides.
+void InboxReplica::pass_will(inbox::PublishWill will, const auth::Directory* users) {
+  const std::optional<NodeId> to =
+      users == nullptr ? NodeId{}
+                       : wills_.route(will, inbox_of(range()), *users, service_.epoch().node,
+                                      service_.store().wall_ms(), done_);
+  if (!to) return;
+  if (*to) return void(out_.elsewhere[*to].wills.emplace_back(id().value, std::move(will)));
+  out_.batches[inbox::name_hash(will.name) % out_.batches.size()].wills.emplace_back(
+      id(), std::move(will));
 }
 
 /// The former leader's node knew for which authors messages are held (broker::DueMessages). This
@@ -178,7 +225,8 @@ bool InboxReplica::is_busy() {
   return !done_.empty() || !events_done_.empty() || inbox_of(range()).has_split_off() ||
          !inbox_of(range()).evictions().empty() ||
          !inbox_of(range()).queues().transferring().empty() || must_limit_expiries() ||
-         members_.is_busy(inbox_of(range()).queues(), service_.node()) || !found_.empty();
+         members_.is_busy(inbox_of(range()).queues(), service_.node()) || !found_.empty() ||
+         (owners_ && owners_->is_busy());
 }
 
 /// Proposes a command that triggers due timers (such as expiries and wills), and removes finished
@@ -223,7 +271,11 @@ void InboxReplica::proposed(const range::Reply& reply) {
   propose_some(std::max(expiry_us, next_sweep_us()) / 1000 <= service_.store().wall_ms());
 }
 
-void InboxReplica::intents_done(const std::vector<std::uint64_t>& intents) {
+void InboxReplica::intents_done(const std::vector<std::uint64_t>& intents, bool is_postponed) {
+  if (is_postponed) {
+    for (const std::uint64_t intent : intents) wills_.postpone(intent);
+    return;
+  }
   done_.insert(done_.end(), intents.begin(), intents.end());
   propose_some(false);
 }
@@ -333,6 +385,7 @@ void InboxReplica::remove_routes(inbox::RemoveRoutes remove) {
 void InboxReplica::effect(std::string_view ticket) {
   queue::BlockReader reader = blocks();
   const LivenessEpoch epoch = service_.epoch();
+  auth::DirectoryRef known;
   for (auto& [scope, effect] : machine_of(range()).take(ticket)) {
     if (auto* deliver = std::get_if<inbox::Deliver>(&effect)) {
       if (deliver->seq == 0) {
@@ -350,8 +403,8 @@ void InboxReplica::effect(std::string_view ticket) {
     } else if (const auto* settled = std::get_if<inbox::Settled>(&effect)) {
       out_.address(settled->owner, epoch, [&](auto& to) { to.settled.push_back(*settled); });
     } else if (auto* will = std::get_if<inbox::PublishWill>(&effect)) {
-      out_.batches[inbox::name_hash(will->name) % out_.batches.size()].wills.emplace_back(
-          id(), std::move(*will));
+      if (!known) known = users();
+      pass_will(std::move(*will), known.get());
     } else if (auto* event = std::get_if<inbox::PresenceEvent>(&effect)) {
       // Choose the loop by the hash byte of the client's name. All presence events with the same
       // hash byte form one ordered sequence, so they must pass through the same loop.

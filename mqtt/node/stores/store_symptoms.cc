@@ -69,7 +69,7 @@ std::vector<problem::Symptom> StoreSymptoms::look(const config::Options& options
     }
     if (service_.kind() != StoreKind::inbox || !replica->has_machine()) continue;
     look_at(static_cast<InboxReplica&>(*replica), options);
-    all.append_range(static_cast<InboxReplica&>(*replica).look_at_backlogs());
+    all.append_range(static_cast<InboxReplica&>(*replica).look_around());
   }
   add_sizes(totals);
   all.append_range(symptoms_.take());
@@ -202,9 +202,11 @@ void StoreSymptoms::add_fill(InboxReplica& replica, const std::string& tenant,
   }
   if (std::max(of_limit, of_share) < kFullPercent) return;
   symptoms_.add(problem::Kind::queue_fills, tenant, queue::name_in(queue.id()), [&] {
-    if (!samples_.contains(queue.prefix()) && !std::exchange(has_sampled_, true))
-      samples_[queue.prefix()] = {service_.store().now_ms(), who_fills(replica.blocks(), queue)};
-    const auto sample = samples_.find(queue.prefix());
+    // An erasure outdates the sample.
+    const std::string key = queue.prefix() + std::to_string(queue.header().blanks);
+    if (!samples_.contains(key) && !std::exchange(has_sampled_, true))
+      samples_[key] = {service_.store().now_ms(), who_fills(replica.blocks(), queue)};
+    const auto sample = samples_.find(key);
     return std::to_string(segments.present()) + " messages of " + size_text(segments.bytes()) +
            " take " + std::to_string(std::min<std::uint64_t>(100, std::max(of_limit, of_share))) +
            (of_limit >= of_share ? " % of its limit" : " % of its share of the tenant's room") +

@@ -39,7 +39,7 @@ class StoreSymptoms {
 
   Service& service_;
   problem::Symptoms symptoms_;
-  std::map<std::string, Sample> samples_;  // by the queue's prefix
+  std::map<std::string, Sample> samples_;  // by the queue's prefix and its count of erasures
   // The max_bytes of the streams that begin here, by tenant; only during a look.
   std::map<std::string_view, std::uint64_t> sizes_;
   bool has_sampled_ = false;  // in this look

@@ -139,8 +139,19 @@ Answer own_part(const Question& question, Reach reach, const Node& node, Host& h
     host.problems().devices().forget_if([&](const auth::ShownCertificate& one) {
       return one.tenant == gone->tenant && match.has_client(one.client_id, one.user);
     });
-    host.problems().erase_details(
-        gone->tenant, [&match](std::string_view text) { return match.is_quoted_in(text); });
+    if (gone->is_purge()) return Done{};
+    // Sinks, bridges and their problems are the operator's.
+    const auto is_erased = [match, gone = *gone](const std::string& tenant, std::string_view text) {
+      return (tenant.empty() ? !gone.is_by_tenant : tenant == gone.tenant) &&
+             match.is_quoted_in(text);
+    };
+    host.problems().erase_details(is_erased);
+    if (gone->is_by_tenant) return Done{};
+    host.journal().each([&is_erased](journal::Event& one) {
+      if (one.kind <= journal::Kind::resolved && is_erased(one.tenant, one.text))
+        one.text.replace(one.text.find('"'), one.text.npos, "(its details are erased)");
+    });
+    host.part_of_process(question);
     return Done{};
   }
   std::optional<Answer> known;

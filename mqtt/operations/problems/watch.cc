@@ -93,6 +93,8 @@ Watch::Ready Watch::look(Readings now) {
   if (now.records) forget_ended_tenants(*now.records);
   own_[kRefuted] = refutations_.take(symptoms_, now.now.steady_ms);
   Refutations::apply(entries(kRefuted), symptoms_);
+  for (const auto& [end_ms, is_erased] : erasures_) apply_erasure(is_erased);
+  erasures_.erase(erasures_.begin(), erasures_.upper_bound(now.now.steady_ms));
   const std::vector<Problem> own = tracker_.look(std::exchange(symptoms_, {}), now.now);
   ready.changes = merge(own, now);
   if (!now.has_lease || leased_ms_ == 0) leased_ms_ = now.has_lease ? now.now.wall_ms : 0;
@@ -138,11 +140,19 @@ void Watch::forget_ended_tenants(const records::Table& records) {
   });
 }
 
-void Watch::erase_details(std::string_view tenant,
-                          absl::FunctionRef<bool(std::string_view)> is_erased) {
+void Watch::erase_details(IsErased is_erased) {
+  apply_erasure(is_erased);
+  erasures_.emplace(before_.now.steady_ms + kErasesMs, std::move(is_erased));
+}
+
+void Watch::apply_erasure(const IsErased& is_erased) {
   const auto erase = [&](auto& one) {
-    if (one.key.tenant == tenant && is_erased(shown(one.key.subject) + one.detail))
+    Key& key = one.key;
+    if (is_erased(key.tenant, shown(key.subject) + one.detail))
       one.detail = "its details are erased";
+    // Only this kind has a topic as its subject.
+    if (key.kind == Kind::subscribers_gone && is_erased(key.tenant, shown(key.subject)))
+      key.subject = "*";
   };
   tracker_.each(erase);
   std::ranges::for_each(symptoms_, erase);

@@ -14,6 +14,7 @@
 #include <array>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -37,6 +38,7 @@ class Watch {
   static constexpr std::uint64_t kRefreshMs = 10'000;
   /// A new reporter repeats the changes of this time, which its predecessor may have missed.
   static constexpr std::uint64_t kHandOverMs = 10'000;
+  static constexpr std::uint64_t kErasesMs = 4000;
   /// This many messages wait while the node cannot publish; older ones are dropped.
   static constexpr std::size_t kUnsentMax = 1024;
 
@@ -57,8 +59,11 @@ class Watch {
   DeviceCertificates& devices() { return devices_; }
   /// Call it once a second.
   Ready look(Readings now);
-  /// Replaces the details of the tenant's problems that are about erased names, in all its copies.
-  void erase_details(std::string_view tenant, absl::FunctionRef<bool(std::string_view)> is_erased);
+  /// True if this text of a tenant's problem quotes an erased name.
+  using IsErased = std::function<bool(const std::string& tenant, std::string_view text)>;
+  /// Replaces the details of such problems in all its copies. It goes on for kErasesMs, because
+  /// symptoms and reports are under way.
+  void erase_details(IsErased is_erased);
   /// Exchanges reports through a cluster::Cluster.
   void gossip_with(auto& cluster) {
     for (std::size_t i = 0; i < kEntries; ++i) {
@@ -104,6 +109,7 @@ class Watch {
   std::vector<std::string> take_settings(const Digests& digests);
   void follow_clock(Time now);
   void forget_ended_tenants(const records::Table& records);
+  void apply_erasure(const IsErased& is_erased);
   void add_shared_symptoms(const Readings& now, Symptoms& to);
   void tell(std::vector<Problem> own, const Readings& now);
   std::vector<Change> merge(const std::vector<Problem>& own, const Readings& now);
@@ -115,6 +121,7 @@ class Watch {
   const std::string name_;
   const std::uint64_t started_ms_;
   std::vector<Symptom> symptoms_;
+  std::multimap<std::uint64_t, IsErased> erasures_;  // by the steady time at which they end
   Readings before_;
   auth::CreationWatch creations_;
   Tracker tracker_;

@@ -13,6 +13,7 @@ void StateMachine::step_queues(Work& work, absl::FunctionRef<void(queue::Step&)>
   step.tells_claims = delivers_;
   take(step);
   swept_.bytes += step.expired_bytes;
+  swept_.recalled.append_range(step.recalled);
   for (queue::Claimed& claimed : step.claimed) {
     work.applied.effects.emplace_back(range::EffectScope::leader_only, std::move(claimed));
   }

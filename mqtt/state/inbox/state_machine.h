@@ -187,6 +187,7 @@ class StateMachine {
     std::uint64_t bytes = 0;        ///< their approximate size in the store, with queues and Clean
     std::vector<Name> sessions{};   ///< kToldLost at most
     const Session* last = nullptr;  ///< only to list a session once; it may have ended
+    std::vector<std::string> recalled{};  ///< see queue::Step
   };
   /// Returns those since the last call.
   Swept take_swept() { return std::exchange(swept_, {}); }
@@ -213,6 +214,16 @@ class StateMachine {
   std::uint64_t take_operations() { return std::exchange(operations_, 0); }
   std::uint64_t invalid_operations() const { return invalid_; }
   std::size_t outbox_size() const { return outbox_.size(); }
+  /// The will that this intent has yet to publish; null if there is none.
+  const PublishWill* will(std::uint64_t intent) const {
+    const auto found = outbox_.find(intent);
+    return found == outbox_.end() ? nullptr : std::get_if<PublishWill>(&found->second.effect);
+  }
+  void visit_wills(auto visit) const {
+    for (const auto& [id, intent] : outbox_) {
+      if (const auto* one = std::get_if<PublishWill>(&intent.effect)) visit(*one);
+    }
+  }
   std::size_t open_events() const { return events_.size(); }
   /// The pending orders to close connections whose session was taken over by force.
   std::vector<Evict> evictions() const;
@@ -310,7 +321,7 @@ class StateMachine {
   /// one has subscribed to the filter again.
   Found find_filter(const Name& name, Incarnation incarnation, const std::string& filter) const;
   void refuse(Work& work, Result result, std::uint32_t target = 0);
-  static void refuse_foreign(Work& work, const Session& session);
+  static void refuse_foreign(Work& work, const Session& session, bool doubts_mount);
   UsageRef usage_of(std::string_view tenant) { return usages_.of(tenant); }
   UsageRef usage_of(const Session& session);
   void put_session(Work& work, Session& session, bool is_new = false);

@@ -41,6 +41,11 @@ class Buffer {
   /// Turns the sums into entries before their minute has ended.
   void end_sums();
 
+  /// Lets an erasure change the events that wait.
+  void each(const auto& change) {
+    for (const auto& [number, entry] : events_.entries()) change(*events_.find(number));
+  }
+
   /// The next entries to write; none while a batch is under way.
   Batch take();
   /// Ends the batch that is under way, if any. Unless it `is_stored`, it comes again.

@@ -72,6 +72,9 @@ void Machine::end_command(Step& step) {
     entry->is_touched = false;
     entry->queue.end_command(step);
     note_losses(*entry, step.now_ms);
+    if (entry->queue.delays() &&
+        entry->queue.header().counters.dropped_purged > entry->counted.counters.dropped_purged)
+      step.recalled.push_back(entry->tenant);
     unindex(*entry);
     if (entry->queue.is_erased()) {
       queues_.erase(queues_.find(entry->queue.prefix()));

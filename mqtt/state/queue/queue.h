@@ -38,6 +38,8 @@ struct Step {
       256;  ///< segments that the command may still search for expired messages
   std::uint64_t expired_bytes = 0;  ///< size of the messages that it has dropped as expired
   bool tells_claims = true;         ///< false: `claimed` stays empty
+  std::vector<std::string>
+      recalled{};  ///< tenants of which an operator has dropped delayed messages
 };
 
 class Queue {

@@ -107,6 +107,7 @@ Answer::Result Partition::decide(Step& step, const Operation& operation) {
 void Partition::blank(Step& step, const queue::Blank& blank) {
   if (blank.birth != declaration().birth || blank.blanks != header_.blanks) return;
   ++header_.blanks;
+  flood_ = {};  // it may name an erased topic
   for (const queue::Blank::Block& block : blank.blocks) {
     if (block.number >= front().block && block.number < log_.open().end_block())
       queue::put(step.writes, record_key(prefix_, Tag::block, block.number), block.value);

@@ -342,6 +342,7 @@ Part LoopQueries::part(const ForgetClients& command, const std::string& resume) 
     if (!is_connected(connection) || session.tenant() != command.tenant) return;
     if (command.is_by_tenant && auth::is_operators_session(session.client_id())) return;
     session.erase_queued([&match](const mqtt::PublicationView& one) { return match.has(one); });
+    broker_.drop_read_ahead(connection);
     if (!connection.peer().own &&
         match.has_client(session.client_id(), connection.identity()->user))
       connection.close(codec::ReasonCode::administrative_action, session::End::administrative,
