@@ -42,7 +42,8 @@ BENCHMARKS = {
     "cluster": Benchmark("across"),
     "delayed": Benchmark("delayed", run_parts),
     "drain": Benchmark("drain", run_scenes),
-    **{name: Benchmark(name, run_scenes) for name in ("large", "many", "queues", "streams")},
+    **{name: Benchmark(name, run_scenes) for name in (
+        "large", "many", "queues", "rights", "streams")},
     **{name: Benchmark(name, program="--program") for name in ("ended", "expired", "scale")},
     **{name: Benchmark(name) for name in (
         "bounds", "compare", "distance", "fleet", "fleet_returns", "idle", "inboxes",

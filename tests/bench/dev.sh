@@ -19,6 +19,7 @@
 #:                     true?
 #: ./dev bench streams storing, replaying and searching ten million messages (--help)
 #: ./dev bench many    thousands of tenants, queues, streams and readers (--against OLD, --help)
+#: ./dev bench rights  ten times the users and rules; the memory of users that have left (--help)
 #: ./dev bench large   gigabytes through streams, queues, a session and retained messages
 #:                     (--against OLD, --help)
 #: ./dev bench delayed delayed messages: their memory, their timeliness, and kills (--help)
