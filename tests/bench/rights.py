@@ -129,13 +129,13 @@ def growth(options, measure: Callable[[str, int], float], small: int, unit: str)
 
 
 def visit(node: Configured, logins: Logins, dial: Callable | None = None) -> None:
-    """Each user connects, publishes under its name, and leaves."""
+    """Each user connects, publishes and leaves. One topic keeps the cache of routes small."""
     idle, names = node.sockets(), list(logins)
     for start in range(0, len(names), AT_ONCE):
         some = {name: logins[name] for name in names[start:start + AT_ONCE]}
         clients = log_in(node, some, dial)
-        for name, client in zip(some, clients, strict=True):
-            client.send(publish(f"fleet/{name}/0/x", "x", 1, 1))
+        for client in clients:
+            client.send(publish("news", "x", 1, 1))
         equal({client.next().reason for client in clients}, {0x10}, "allowed, but not read")
         for client in clients:
             client.reset()
@@ -178,7 +178,7 @@ def of_database(node: Configured, names: list[str]) -> None:
 
 
 def of_tokens(node: Configured, names: list[str]) -> None:
-    visit(node, {name: token(sub=name, acl={"pub": [f"fleet/{name}/#"]}) for name in names})
+    visit(node, {name: token(sub=name, acl={"pub": [f"fleet/{name}", "news"]}) for name in names})
 
 
 def of_keys(node: Configured, names: list[str]) -> None:
@@ -201,6 +201,7 @@ SOURCES = {
     "stored users": (of_records, ""),
     "password file": (of_file, AUTH + 'password_file = "FOLDER/passwords"\n'),
     "database": (of_database, AUTH + 'sql_url = "sqlite://FOLDER/users.db"\nsql_hash = "plain"\n'
+                 'sql_role = "device"\n'
                  'sql_login = "SELECT * FROM users WHERE username = ${username}"\n'
                  "sql_rights = \"SELECT 'allow' AS permission, 'all' AS action, 'fleet/' || "
                  "username || '/#' AS topic FROM users WHERE username = ${username}\"\n"),
@@ -219,7 +220,7 @@ def leavers(options) -> Figures:
         nodes = {source: stack.enter_context(started(options.skald, config, **files))
                  for source, (_, config) in SOURCES.items()}
         for node in nodes.values():
-            ctl(node.data, "role", "set", "device", "allow all fleet/%u/#", "--yes")
+            ctl(node.data, "role", "set", "device", "allow all %u/#", "allow all news", "--yes")
         memory: dict[str, list[int]] = {source: [] for source in nodes}
         for wave, size in enumerate((AT_ONCE, count, count)):
             for source, node in nodes.items():
