@@ -25,6 +25,10 @@ void OperatorTask::received(std::string& in, std::uint64_t now_ms) {
     const Event event = client_.read(rest);
     if (event.kind == Event::Kind::none) break;
     rest.remove_prefix(event.frame.bytes.size());
+    // The session's own client may return at once.
+    if (event.is_end() && event.reason == codec::ReasonCode::session_taken_over &&
+        std::holds_alternative<EndSession>(request_))
+      on_done(codec::ReasonCode::success);
     if (event.is_end()) finish(Error{"the node" + event.full_text()});
     if (event.kind == Event::Kind::accepted) begin();
     if (event.kind == Event::Kind::done) on_done(event.reason);
