@@ -27,6 +27,7 @@ class SharedKeys {
 
   /// Empty if the identity is unknown.
   std::string_view key_of(std::string_view identity) const;
+  const auto& all() const { return keys_; }
 
  private:
   std::map<std::string, std::string, std::less<>> keys_;

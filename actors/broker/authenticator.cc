@@ -17,6 +17,7 @@
 #include "actors/sql/sql_connection.h"
 #include "config/base/assert.h"
 #include "mqtt/access/auth/creations.h"
+#include "mqtt/access/auth/owners.h"
 #include "mqtt/access/auth/service.h"
 #include "mqtt/broker/loop/login_options.h"
 
@@ -63,7 +64,8 @@ void note_failure(NodeState& node, const char* key, const http::Client::Response
 void post(AuthenticatorState& state, const NodeState& node, http::Client::Request request) {
   // A reload may have removed the service.
   if (request.url.empty()) return request.done({.error = "it is no longer configured"});
-  request.scope = auth::newest_creation(*node.records.newest());
+  const records::TableRef table = node.records.newest();
+  request.scope = std::string(auth::newest_creation(*table)).append(auth::owners_news(*table));
   state.http->post(std::move(request));
 }
 

@@ -292,9 +292,9 @@ void LoopActor::ask_stores(broker::Ready& ready) {
     send(node_.stores[static_cast<std::size_t>(StoreKind::dist)],
          RecordsWanted{std::move(ready.records), address(), {0, admin::Done{}}});
   }
-  if (!ready.renewed_users.empty()) {
+  if (!ready.other_records.empty()) {
     send(node_.stores[static_cast<std::size_t>(StoreKind::dist)],
-         RecordsWanted{std::move(ready.renewed_users), {}, {}});
+         RecordsWanted{std::move(ready.other_records), {}, {}});
   }
   if (!ready.retain.empty()) {
     send_requests(node_.stores[static_cast<std::size_t>(StoreKind::retain)], ready.retain);

@@ -261,6 +261,12 @@ constexpr KindInfo kKinds[] = {
    "Clients with a valid login cannot connect.",
    "`skald ctl client ID` shows the refusals of one of them.",
    "Correct the role, user or limit; `skald ctl journal` tells who has last changed it."},
+  {Kind::owner_changed, "owner_changed", Severity::error, lasting(0),
+   "a user",
+   "The name has left the files or the database, and is back with another credential or from "
+   "another source. Its old client ids are refused, and its wills and delayed messages wait.",
+   "`skald ctl clients --user NAME` lists its sessions.",
+   "If it is the same user, run `skald ctl user adopt NAME`, and otherwise `user disown NAME`."},
   {Kind::logins_refused, "logins_refused", Severity::warning, events(10),
    "the reason",
    "Clients cannot connect, or a stranger is guessing passwords.",

@@ -62,6 +62,7 @@ enum class Kind : std::uint8_t {
   // clients
   database_fails,
   clients_locked_out,
+  owner_changed,
   logins_refused,
   handshakes_fail,
   clients_closed,

@@ -28,7 +28,7 @@ broker_sources = files('sessions/attachments.cc', 'broker.cc', 'connections/conn
   'publishing/append_lines.cc', 'definitions/declared_states.cc', 'definitions/file_edits.cc',
   'room/refusal.cc', 'room/storage_accounts.cc', 'publishing/publish_admission.cc',
   'sessions/leader_changes.cc', 'definitions/filter_watch.cc',
-  'definitions/bridge_sessions.cc',
+  'definitions/bridge_sessions.cc', 'loop/loop_owners.cc',
   'sessions/presence_messages.cc', 'publishing/presence_events.cc',
   'connections/connection_topics.cc',
   'connections/evacuation.cc', 'publishing/backfills.cc', 'publishing/stand_ins.cc',

@@ -57,11 +57,6 @@ State with_edits(const Definition& table, const Keys& edited, const State& prese
 /// Messages and roles stay when their table is removed.
 bool ends_with_files(const Id& id) { return !id.holds_messages() && id.kind != Kind::role; }
 
-bool is_former_member(NodeId node, const Author& author) {
-  return node != author.node &&
-         (author.is_alone || (!author.members.empty() && !author.members.contains(node)));
-}
-
 bool is_left_to_former_member(const Origin& origin, const Author& author) {
   const auto own = std::ranges::find(origin.files, author.node, &Origin::File::node);
   return own != origin.files.end() && own->digests.empty() &&
@@ -82,6 +77,11 @@ std::vector<Id> lacking(const File& file, const records::Table& table, auto fits
 }
 
 }  // namespace
+
+bool is_former_member(NodeId node, const Author& author) {
+  return node != author.node &&
+         (author.is_alone || (!author.members.empty() && !author.members.contains(node)));
+}
 
 bool is_merged(const State& table, const Origin& origin, const Author& author,
                const Keys& defaults) {

@@ -17,6 +17,8 @@ struct Author {
   std::uint32_t level = kOldestLevel;  ///< of the cluster; see Feature::file_defaults
 };
 
+bool is_former_member(NodeId node, const Author& author);
+
 struct Merged {
   State state;
   Origin origin;

@@ -13,6 +13,7 @@
 #include "mqtt/access/auth/creations.h"
 #include "mqtt/access/auth/json.h"
 #include "mqtt/access/auth/listed_names.h"
+#include "mqtt/access/auth/login_dialect.h"
 #include "mqtt/access/auth/role.h"
 #include "mqtt/access/auth/token.h"
 #include "mqtt/access/auth/token_uses.h"
@@ -212,8 +213,6 @@ Result<std::string> AccountEditor::claim(const std::string& fingerprint, const s
 
 /// Checks the edit's new credential for the user of this key, and returns its Credential::text().
 Result<std::string> AccountEditor::credential_in(const UserEdit& edit, const std::string& key) {
-  // It has no slow hash, and no name to limit failures by.
-  constexpr std::size_t kLeastAccessToken = 16;
   const auto wrong = [&edit](std::string_view what) { return about("user", edit.login, what); };
   if (edit.credentials() > 1)
     return wrong("can have only one of password, generated secret, certificate and access token");
@@ -251,7 +250,7 @@ Status AccountEditor::set_user(const UserEdit& edit, Exists exists) {
   const auto wrong = [&edit](std::string_view what) { return about("user", edit.login, what); };
   const std::string key = stored_user_key(who->tenant, who->user);
   if (!users_set_.insert(key).second) return wrong("is named twice");
-  const std::optional<StoredUser> before = users_.stored_user(who->tenant, who->user);
+  const std::optional<StoredUser> before = users_.resolve(who->tenant, who->user).stored;
   if (before && exists == Exists::no) return wrong("exists already");
   if (!before && exists == Exists::yes) return no_such_user(edit.login);
   if (edit.until_end && !allows(level_, Feature::until_end))
@@ -283,11 +282,52 @@ Status AccountEditor::set_user(const UserEdit& edit, Exists exists) {
     // at a node whose time is behind. Halfway is the farthest from both. But no deletion takes
     // longer than kDeletionMs, and a user of the files may have had the name since.
     constexpr std::uint64_t kDeletionMs = 30'000;
-    user.deleted_ms = std::clamp(std::midpoint(user.deleted_ms, edit.now_ms), user.deleted_ms,
-                                 user.deleted_ms + kDeletionMs);
+    user.deleted_ms = allows(level_, Feature::owners)
+                          ? 0
+                          : std::clamp(std::midpoint(user.deleted_ms, edit.now_ms), user.deleted_ms,
+                                       user.deleted_ms + kDeletionMs);
+  }
+  if (!before) {
+    const bool was_deleted = is_deleted(edit.login);
+    change_owners(*who, [&](Owners& owners) {
+      if (was_deleted && owners.periods.empty()) owners.end_period(Owners::Standing::ended);
+      if (!user.credential().text().empty()) owners.follow(Row{});
+      owners.is_settled = false;
+    });
   }
   replace_user(table_, key, user.encode(level_), changes_);
   return {};
+}
+
+/// Changes the user's record of owners, and those that it has for single client ids.
+void AccountEditor::change_owners(const Identity& who, absl::FunctionRef<void(Owners&)> change) {
+  if (!allows(level_, Feature::owners)) return;
+  const auto store = [&](std::string_view name, Owners& owners) {
+    change(owners);
+    store_owners(table_, name, owners, changes_);
+    return true;
+  };
+  const std::string name = who.tenant + "/" + who.user;
+  Owners owners = owners_of(table_, name);
+  store(name, owners);
+  scan_owners(table_, name + '\0', {}, store);
+}
+
+Result<std::size_t> AccountEditor::decide_owners(const OwnerDecision& decision) {
+  const Result<std::string> login = login_of(decision.name);
+  if (!login) return login.error();
+  const std::string prefix = spelled_out(*login);
+  std::size_t count = 0;
+  scan_owners(table_, prefix, {}, [&](std::string_view name, Owners& owners) {
+    if (!decision.is_prefix && name.size() > prefix.size() && name[prefix.size()] != '\0')
+      return false;
+    if (owners.holds()) owners.decide(decision.standing);
+    if (decision.admits_keys && !std::exchange(owners.retired, {}).empty())
+      owners.end_period(Owners::Standing::own);  // as news for the nodes that have the keys
+    count += store_owners(table_, name, owners, changes_);
+    return count < kDecidedMax;
+  });
+  return count;
 }
 
 Status AccountEditor::give_roles(StoredUser& user, std::string_view roles) {
@@ -315,7 +355,10 @@ Status AccountEditor::delete_user(const std::string& login, bool forgets, std::u
   const Result<Identity> who = identity_of(login);
   if (!who) return who.error();
   const std::string key = stored_user_key(who->tenant, who->user);
+  const User user = users_.resolve(who->tenant, who->user);
+  const auto end_owner = [](Owners& owners) { owners.end_period(Owners::Standing::ended); };
   if (forgets) {
+    if (!table_.find(key).empty()) change_owners(*who, end_owner);
     const bool was_listed = erase(listed_user_key(who->tenant, who->user), "user", login).ok();
     if (table_.find(key).empty())
       return was_listed ? Status() : about("user", login, "does not exist");
@@ -325,8 +368,11 @@ Status AccountEditor::delete_user(const std::string& login, bool forgets, std::u
     return {};
   }
   // A user that has left the files is refused without a record so far.
-  const bool was_of_files = table_.find(key).empty() && users_.is_deleted(who->tenant, who->user);
-  if (!was_of_files && !users_.stored_user(who->tenant, who->user)) return no_such_user(login);
+  const Owners owners = owners_of(table_, key.substr(1));
+  const bool has_left =
+      user.state == User::withdrawn || (owners.holds() && owners.listings.empty());
+  if (!user.stored && !(has_left && table_.find(key).empty())) return no_such_user(login);
+  change_owners(*who, end_owner);
   replace_user(table_, key, StoredUser::deleted(now_ms).encode(level_), changes_);
   return {};
 }

@@ -60,10 +60,18 @@ Result<config::ApiToken> restrictions_of(const std::string& name, std::string_vi
 /// Checks the name and the rules of a role.
 Status check_role(const std::string& name, const std::string& rules);
 
+struct OwnerDecision {
+  std::string name;
+  bool is_prefix = false;
+  Owners::Standing standing = Owners::Standing::own;
+  bool admits_keys = false;  ///< the retired pre-shared keys count again
+};
+
 class AccountEditor {
  public:
   static constexpr std::size_t kTextMax = 1024;  ///< maximum length of a name, reason or role list
   static constexpr std::size_t kRulesMax = 64 << 10;  ///< maximum length of a role's rules
+  static constexpr std::size_t kDecidedMax = 2000;
   /// Says whether the user must be new (no), must already exist (yes), or may be either (maybe).
   enum class Exists : std::uint8_t { no, yes, maybe };
 
@@ -86,6 +94,9 @@ class AccountEditor {
   /// Leaves a record that refuses the name (P11). `forgets` leaves none, or erases that record. For
   /// `now_ms`, see StoredUser::deleted_ms.
   Status delete_user(const std::string& login, bool forgets = false, std::uint64_t now_ms = 0);
+  /// Decides about what is held for the earlier owners of names (owners.h). Returns the number of
+  /// records that it has changed, which is at most kDecidedMax.
+  Result<std::size_t> decide_owners(const OwnerDecision& decision);
   Status set_role(const std::string& name, const std::string& rules);
   /// Deletes the role. Fails while any user has it, or it is a default role.
   Status delete_role(const std::string& name);
@@ -125,6 +136,7 @@ class AccountEditor {
   Status check_share(records::Kind kind);
   Result<std::string> claim(const std::string& fingerprint, const std::string& user);
   Result<std::string> credential_in(const UserEdit& edit, const std::string& key);
+  void change_owners(const Identity& who, absl::FunctionRef<void(Owners&)> change);
   Status give_roles(StoredUser& user, std::string_view roles);
   Result<std::string> key_of(Ban& ban, Claims& names) const;
   Status check_token_name(const std::string& name) const;

@@ -5,6 +5,7 @@
 #include "config/base/fields.h"
 #include "mqtt/access/auth/bans.h"
 #include "mqtt/access/auth/listed_names.h"
+#include "mqtt/access/auth/owners.h"
 #include "mqtt/access/auth/stored_user.h"
 #include "mqtt/access/records/cost.h"
 #include "mqtt/access/records/state.h"
@@ -84,6 +85,14 @@ records::Changes erase_accounts_of(const records::Table& table, std::string_view
       return true;
     });
   }
+  // No generation is left to tell apart. But the keys must not admit the next tenant's users.
+  scan_owners(table, std::string(tenant) + "/", {}, [&](std::string_view name, Owners& owners) {
+    const std::uint64_t lister = owners.lister();
+    owners.end_period(Owners::Standing::ended);
+    if (lister == 0 && changes.size() < most)
+      store_owners(table, name, {.retired = owners.retired}, changes);
+    return changes.size() < most;
+  });
   return changes;
 }
 

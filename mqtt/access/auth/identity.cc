@@ -9,9 +9,6 @@ namespace {
 
 constexpr std::size_t kMaxTenantBytes = 64;
 constexpr std::size_t kMaxUserBytes = 65'535;
-/// The reserved user name of the node's own clients, except importers (see stored_identity()). It
-/// is stored in records, routes and backups, so it must not change.
-constexpr std::string_view kOwnMark = "$bridge";
 
 /// The position of the `/` after the tenant; npos if the name has no tenant.
 std::size_t end_of_tenant(std::string_view login) {

@@ -36,6 +36,10 @@ inline constexpr std::uint64_t kNotSigned = UINT64_MAX;
 /// within its tenant. Nobody can log in with this name.
 inline constexpr std::string_view kUnrestrictedUser = "$unrestricted";
 
+/// The reserved user name of the node's own clients, except importers (see stored_identity()). It
+/// is stored in records, routes and backups, so it must not change.
+inline constexpr std::string_view kOwnMark = "$bridge";
+
 /// Distinguishes network clients from the node's internal clients. Only own_identity() and
 /// stored_identity() set an internal kind, so a network client cannot pose as one. Internal clients
 /// need no login, and may do everything in their tenant. Connection limits and draining do not

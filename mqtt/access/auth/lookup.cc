@@ -1,7 +1,5 @@
 #include "mqtt/access/auth/lookup.h"
 
-#include <absl/hash/hash.h>
-
 #include <algorithm>
 #include <utility>
 
@@ -10,6 +8,7 @@
 #include "mqtt/access/auth/query_edits.h"
 #include "mqtt/access/auth/row_rules.h"
 #include "mqtt/access/auth/stored_hash.h"
+#include "mqtt/access/auth/stored_user.h"
 
 namespace skald::auth {
 
@@ -108,7 +107,7 @@ void take_hash(const std::string& stored, const std::string& salt, const Databas
   Result<PasswordHash> hash = read_stored_hash(stored, salt, database.hash);
   if (hash) {
     result.hash = std::move(*hash);
-    result.hash_digest = absl::HashOf(stored, salt) | 1;
+    result.hash_digest = short_digest_of(stored + '\0' + salt);
   } else {
     result.outcome = LookupResult::no_user;
     result.notes.push_back("its row has no valid password: " + hash.error().message +
@@ -295,6 +294,7 @@ bool DatabaseReader::read_user(const Lookup& lookup, Run run, RowRules& rules,
   };
   if (rows.has("username")) result.claims.user = text("username");
   if (rows.has("tenant")) result.claims.tenant = text("tenant");
+  if (const std::string id = text("owner_id"); !id.empty()) result.owner_id = short_digest_of(id);
   if (!hash.empty()) take_hash(text(hash), text("salt"), *lookup.database, result);
   if (is_sql_true(text("is_superuser"))) rules.allow_everything();
   rules.add_lists(rows, rows.rows.front());
@@ -311,7 +311,7 @@ LookupResult DatabaseReader::read(const Lookup& lookup, Run run) {
   const bool is_gone = lookup.is_refresh && result.outcome == LookupResult::no_user;
   result.has_new_password |=
       goes_on && lookup.is_refresh && result.hash_digest != lookup.hash_digest;
-  if (goes_on && !is_gone) read_rights(lookup, run, rules, result);
+  if (goes_on && !is_gone && lookup.reads_rights) read_rights(lookup, run, rules, result);
   if (result.has_new_password && !result.is_answered()) {
     result.outcome = LookupResult::found;
     return result;

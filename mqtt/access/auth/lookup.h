@@ -26,7 +26,8 @@ inline constexpr std::uint64_t kRefreshAgainMs = 5000;
 struct Lookup {
   config::DatabaseRef database;
   bool logs_in = false;     ///< false: the client has logged in elsewhere, and needs only rights
-  bool is_refresh = false;  ///< the client is connected
+  bool is_refresh = false;  ///< the client has logged in before
+  bool reads_rights = true;
   // The values of the placeholders. The password is kept only if the login query has it.
   std::string user_name{};
   std::string client_id{};
@@ -34,6 +35,7 @@ struct Lookup {
   std::string password{};
   // These are set once it belongs to an Identity.
   std::uint64_t hash_digest = 0;  ///< LookupResult::hash_digest at the login
+  std::uint64_t owner_id = 0;     ///< likewise
   std::uint64_t read_ms = 0;      ///< the node time from which `sql_refresh_s` counts
 
   /// False for a client that has logged in already, and only needs its rows.
@@ -58,6 +60,7 @@ struct LookupResult {
   /// Absent if the database has compared the password, or the row has no valid one.
   std::optional<PasswordHash> hash{};
   std::uint64_t hash_digest = 0;  ///< changes with the stored password; 0 without one
+  std::uint64_t owner_id = 0;     ///< a digest of that column; 0 without one
   /// At a refresh: the row is there, but has another password. If `key` is set, the rights could
   /// not be read.
   bool has_new_password = false;

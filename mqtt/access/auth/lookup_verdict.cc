@@ -42,9 +42,10 @@ ConnectVerdict verdict_on_lookup(const Directory& directory, const Identity* kno
   const IdentityRef of_row = lookup.logs_in ? directory.identify(found.claims) : nullptr;
   if (lookup.logs_in) {
     if (!of_row) return revoked("the tenant or user of its row is not a valid name");
-    if (directory.hides_row(of_row->tenant, of_row->user))
+    if (directory.resolve(of_row->tenant, of_row->user).hides_row)
       return refused("its row has the name of a user of the files, or of a stored user");
-    if (known != nullptr && (known->tenant != of_row->tenant || known->user != of_row->user))
+    if (known != nullptr && (known->tenant != of_row->tenant || known->user != of_row->user ||
+                             (lookup.owner_id != 0 && lookup.owner_id != found.owner_id)))
       return revoked("the user has changed");
     if (known != nullptr && found.has_new_password) {
       // Rights that cannot be read stay as they were. But sql_rights is not run for a superuser.
@@ -57,6 +58,7 @@ ConnectVerdict verdict_on_lookup(const Directory& directory, const Identity* kno
     }
   }
   lookup.hash_digest = found.hash_digest;
+  lookup.owner_id = found.owner_id;
   return {ReasonCode::success,
           with_lookup(known != nullptr ? *known : *of_row, std::move(lookup), found.claims.rules)};
 }

@@ -106,4 +106,6 @@ std::string digest_of(std::string_view secret) {
   return digest;
 }
 
+std::uint64_t short_digest_of(std::string_view text) { return Reader(digest_of(text)).be64() | 1; }
+
 }  // namespace skald::auth

@@ -40,8 +40,9 @@ struct StoredUser {
   std::string_view digest{};     ///< SHA-256 of the user's generated secret; empty: no secret
   std::string_view roles{};      ///< comma-separated names
   std::string_view client_id{};  ///< the only client id that the user may use; empty: any
-  /// Node time of the name's last deletion; 0: never. Adding the name again moves it halfway to
-  /// that moment, by 30 s at most. Earlier sessions and delayed messages are not this user's.
+  /// Node time of the name's last deletion; 0: never. Adding the name again resets it. Below level
+  /// 5, that moves it halfway to the present instead, by 30 s at most. Earlier sessions and delayed
+  /// messages without a Generation are then not this user's.
   std::uint64_t deleted_ms = 0;
   /// Of a certificate or an access token, which come without a user name. A record of
   /// records::Kind::fingerprint leads from it to "tenant/user".
@@ -102,6 +103,8 @@ std::string_view certificate_in(std::string_view fingerprint);
 /// Returns the SHA-256 of a generated secret. Such a secret is random and long, so it needs neither
 /// a salt nor a slow hash.
 std::string digest_of(std::string_view secret);
+/// A part of that which is never 0.
+std::uint64_t short_digest_of(std::string_view text);
 
 /// The values of a tenant's record. Any other one counts as disabled.
 inline constexpr std::string_view kTenantEnabled = "enabled";

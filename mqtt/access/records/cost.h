@@ -11,6 +11,8 @@ namespace skald::records {
 
 /// Precedes "TENANT/USER" in the names of users' creations (mqtt/access/auth/creations.h).
 inline constexpr std::string_view kAddedUsers = "added/";
+/// The same for the records of owners (mqtt/access/auth/owners.h).
+inline constexpr std::string_view kOwners = "owner/";
 
 /// The tenant that pays for a record, as a part of one argument; empty for those of the operator.
 inline std::string_view payer_of(std::string_view key, std::string_view value) {

@@ -49,6 +49,7 @@ void Rounds::tick(std::uint64_t now_us) {
   loop_.tick_traces();
   loop_.tick_route_requests();
   loop_.authority.tick();
+  loop_.owners.tick();
   loop_.rights.tick();
   parts_.subscriptions.tick();
   parts_.inbox.tick(now_us);
@@ -131,10 +132,10 @@ std::uint64_t Rounds::end(std::uint64_t now_us, std::uint64_t node_us) {
   const auto due_us = [](bool holds, std::uint64_t us) {
     return holds ? std::max<std::uint64_t>(us, 1) : UINT64_MAX;
   };
-  const std::uint64_t us =
-      std::min({due_us(loop_.commits.holds(), commit_us), due_us(parts_.nodes.holds(), delivery_us),
-                due_us(parts_.attachments.awaits_writes(), EarlierWrites::kLookUs),
-                due_us(rules_.is_reviewing() || parts_.stand_ins.is_due(), 0)});
+  const std::uint64_t us = std::min(
+      {due_us(loop_.commits.holds(), commit_us), due_us(parts_.nodes.holds(), delivery_us),
+       due_us(parts_.attachments.awaits_writes(), EarlierWrites::kLookUs),
+       due_us(rules_.is_reviewing() || parts_.edits.is_due() || parts_.stand_ins.is_due(), 0)});
   return us == UINT64_MAX ? 0 : us;
 }
 

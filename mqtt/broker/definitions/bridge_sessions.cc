@@ -8,7 +8,7 @@
 namespace skald::broker {
 namespace {
 
-std::string user_of_bridges() { return auth::own_identity(auth::ClientKind::bridge, {})->user; }
+std::string user_of_bridges() { return std::string(auth::kOwnMark); }
 
 }  // namespace
 

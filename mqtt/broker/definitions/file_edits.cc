@@ -28,6 +28,7 @@ void FileEdits::set(setup::FileRef file) {
   file_ = std::move(file);
   skipped_.clear();
   states_.forget();
+  owners_.begin();
   is_due_ = is_new_ = true;
 }
 
@@ -72,12 +73,13 @@ void FileEdits::tick() {
     forget_ms_ = loop_.now_ms + kForgetFilesMs;
   }
   is_due_ |= waits_ || states_.has_news() || !bridges_.are_set() ||
+             (loop_.owners.is_on() && owners_.is_due(table())) ||
              level_ != loop_.node.shared.level() || (forget_ms_ && *forget_ms_ <= loop_.now_ms);
 }
 
 void FileEdits::on_stored(bool is_stored) {
   is_storing_ = false;
-  is_due_ |= is_stored || records::revision_of(table()) != revision_;
+  is_due_ |= is_stored || records::version_of(table()) != version_;
 }
 
 void FileEdits::look() {
@@ -85,9 +87,11 @@ void FileEdits::look() {
   // Without the serve lease, this node's records and routes may be stale.
   if (loop_.index != 0 || is_storing_ || !loop_.node.shared.leases().may_act()) return;
   revision_ = records::revision_of(table());
+  version_ = records::version_of(table());
   level_ = loop_.node.shared.level();
   const bool forgets =
       forget_ms_ && *forget_ms_ <= loop_.now_ms && members_ == loop_.node.shared.members();
+  if (!has_listed_owners(forgets)) return;
   Pass pass{{file_}};
   if (file_->options.node.role == config::NodeRole::core) {
     for (const auto& [id, said] : file_->definitions) merge(id, said, pass);
@@ -108,6 +112,7 @@ void FileEdits::look() {
          "an edge node obeys the cluster's definitions; those of its file, such as the " +
              file_->tables.begin()->first.title() + ", have no effect"});
   }
+  loop_.authority.directory().default_roles().store(table(), pass.changes);
   is_storing_ = !pass.changes.empty();
   waits_ = pass.waits || is_storing_;
   loop_.ready.records = std::move(pass.changes);
@@ -188,6 +193,26 @@ void FileEdits::await(const setup::Id& id, Pass& pass) {
   }
   pass.retries = true;
   pass.outcome.conflicts.push_back({id.title(), refusal, true});
+}
+
+/// Returns false if it has only taken a step.
+bool FileEdits::has_listed_owners(bool forgets) {
+  if (!loop_.owners.is_on()) return true;
+  if (std::exchange(forgets_owners_, forgets) != forgets && forgets) owners_.begin();
+  const auto is_former = [&](NodeId node) {
+    return (forgets || loop_.node.is_alone()) && setup::is_former_member(node, author());
+  };
+  const auth::Directory& users = loop_.authority.directory();
+  records::Changes& changes = loop_.ready.records;
+  // A node without a cluster only replaces the record of a backup.
+  if (!loop_.node.is_alone() || users.has_outside_rights())
+    users.list_rights(loop_.node.epoch.node, is_former, changes);
+  if (owners_.step(users, loop_.node.epoch.node, is_former, changes) && changes.empty())
+    return true;
+  waits_ = true;
+  is_storing_ = !changes.empty();
+  is_due_ = !is_storing_;
+  return false;
 }
 
 void FileEdits::list_names(Pass& pass) {

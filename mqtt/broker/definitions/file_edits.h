@@ -8,6 +8,7 @@
 
 #include <set>
 
+#include "mqtt/access/auth/owner_listing.h"
 #include "mqtt/broker/definitions/bridge_sessions.h"
 #include "mqtt/broker/definitions/declared_states.h"
 #include "mqtt/setup/merge.h"
@@ -27,6 +28,7 @@ class FileEdits {
   void tick();
   /// Call this at the end of a round. Returns true if it has worked.
   bool go_on() { return is_due_ && (look(), true); }
+  bool is_due() const { return is_due_; }
   /// The answer to Ready::records.
   void on_stored(bool is_stored);
   /// True at startup while the file's edits are under way, so that no publish misses a new queue
@@ -50,13 +52,17 @@ class FileEdits {
   void declare_queues_of_sinks(Pass& pass);
   void await(const setup::Id& id, Pass& pass);
   void list_names(Pass& pass);
+  bool has_listed_owners(bool forgets);
 
   LoopState& loop_;
   DeclaredStates states_;
   BridgeSessions& bridges_;
   setup::FileRef file_;
+  auth::OwnerListing owners_;
+  bool forgets_owners_ = false;  // its pass drops the listings of former members
   std::set<setup::Id> skipped_;  // whose edits in this file have conflicted
   std::uint64_t revision_ = 0;   // of the records at the last comparison
+  std::uint64_t version_ = 0;    // likewise
   std::uint32_t level_ = 0;      // of the cluster at the last comparison
   std::set<NodeId> members_;
   std::optional<mqtt::TimeMs> forget_ms_;  // when the files of former members are forgotten

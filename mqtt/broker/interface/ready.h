@@ -61,7 +61,7 @@ struct Ready {
 
   /// To the dist store's RecordWriter. Pass its answer to FileEdits::on_stored().
   records::Changes records;
-  records::Changes renewed_users;  ///< likewise, but the answer does not matter
+  records::Changes other_records;  ///< likewise, but the answer does not matter
   /// To the node, for its reloads and problems.
   std::shared_ptr<const setup::FileOutcome> file_outcome;
 
@@ -80,7 +80,7 @@ struct Ready {
            !watch_throttle && logins.empty() && tokens.empty() && questions.empty() &&
            left.empty() && failed_logins == 0 && delivery_batches.empty() &&
            delivery_acks.empty() && held_lists.empty() && notices.empty() &&
-           retained_reads.empty() && records.empty() && renewed_users.empty() && !file_outcome;
+           retained_reads.empty() && records.empty() && other_records.empty() && !file_outcome;
   }
 };
 

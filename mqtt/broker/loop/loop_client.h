@@ -41,6 +41,9 @@ class LoopClient {
   }
   const Peer& peer() const { return peer_; }
   const auth::IdentityRef& identity() const { return access_.identity; }
+  auth::Owner owner() const {
+    return {identity()->tenant, identity()->user, client_id(), generation};
+  }
   auth::Access& access() { return access_; }
 
   /// What the right to publish a will depends on.
@@ -51,6 +54,7 @@ class LoopClient {
 
   std::uint64_t session_id = 0;                   // assigned when the attach begins
   std::uint64_t rights_requester = 0;             // this client's id in LoopRights
+  auth::Generation generation = 0;                // of its user, at its login
   std::unique_ptr<const Will> will;               // null if the client has no will
   std::shared_ptr<PersistentSession> persistent;  // null unless the session is persistent
 

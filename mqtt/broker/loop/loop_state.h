@@ -12,6 +12,7 @@
 #include "mqtt/broker/interface/ready.h"
 #include "mqtt/broker/loop/loop_authority.h"
 #include "mqtt/broker/loop/loop_client.h"
+#include "mqtt/broker/loop/loop_owners.h"
 #include "mqtt/broker/loop/loop_rights.h"
 #include "mqtt/broker/loop/loop_stats.h"
 #include "mqtt/broker/room/storage_accounts.h"
@@ -92,6 +93,7 @@ class LoopState {
   route::CommitInterval commits;  // for the commands to all three stores
   LoopStats stats;
   LoopAuthority authority;
+  LoopOwners owners{{node, index, now_ms, ready, authority}};
   LoopRights rights;
   trace::Tracer tracer;  // the workspace points to it while a trace runs
 

@@ -22,6 +22,10 @@ std::size_t bytes_of(std::string_view user, std::string_view client_id) {
   return 128 + user.size() + client_id.size();
 }
 
+auth::Owner owner_of(std::string_view tenant, const Author& author) {
+  return {tenant, author.user, author.client_id, author.generation};
+}
+
 }  // namespace
 
 void DueMessages::add(mqtt::PublicationView stored, std::uint64_t claim, std::uint64_t lowest,
@@ -41,18 +45,34 @@ void DueMessages::add(mqtt::PublicationView stored, std::uint64_t claim, std::ui
   const auto due =
       std::make_shared<Publish>(Publish{.publication = stored,
                                         .origin = Origin::delayed,
-                                        .author = {envelope.client_id, envelope.user},
+                                        .author = {.client_id = envelope.client_id,
+                                                   .user = envelope.user,
+                                                   .generation = envelope.generation},
                                         .once = SKALD_GUARD(queue::Guard::kReleasedOnce),
                                         .done_below = lowest});
   due->keep();
   const auto step = [this, due, arrived_ms = info.stamp_ms,
-                     told = std::move(told)](const session::Session* stand_in) {
+                     told](const session::Session* stand_in) {
     stand_in == nullptr ? told(std::nullopt) : publish(std::move(*due), arrived_ms, told);
     return false;
   };
   StandIns::Job job{step, loop_.now_ms + ReceiverKind::kTimeoutMs};
   job.add(stored.topic);
-  stand_ins_.add(stored.tenant, Origin::delayed, std::move(job));
+  const auth::Owner owner = owner_of(stored.tenant, due->author);
+  if (!auth::is_row(auth::source_of(owner.generation)) || !loop_.owners.is_in_database(owner) ||
+      loop_.owners.judge(owner).verdict != auth::Absence::known)
+    return stand_ins_.add(stored.tenant, Origin::delayed, std::move(job));
+  loop_.owners.ask(owner, [this, due, job, told, recalls = recalls_](const auth::IdentityRef& who) {
+    if (recalls != recalls_) return told(std::nullopt);
+    if (who) return stand_ins_.add(due->publication.tenant, Origin::delayed, job);
+    note_barred(due->publication.tenant, due->author);
+    told(queue::Outcome::rejected);
+  });
+}
+
+void DueMessages::recall(const std::string& tenant) {
+  ++recalls_;
+  stand_ins_.cancel(tenant, Origin::delayed);
 }
 
 /// Null if the author's message may be published now.
@@ -62,15 +82,17 @@ RefusalRef DueMessages::judge_author(std::string_view tenant, const Author& auth
   const auto its_user = [&author](const char* is) {
     return "its user " + config::quoted(author.user) + is;
   };
-  const std::optional<auth::StoredUser> stored = users.stored_user(tenant, author.user);
-  const bool is_unknown = !author.user.empty() && author.user != auth::kUnrestrictedUser &&
-                          !users.knows(tenant, author.user);
-  if (users.is_deleted(tenant, author.user) || (stored && stored->deleted_ms > arrived_ms) ||
-      (is_unknown && loop_.node.is_alone()))
+  const auth::User user = users.resolve(tenant, author.user);
+  const auth::Absence::Verdict verdict = loop_.owners.judge(owner_of(tenant, author)).verdict;
+  const bool is_older =
+      author.generation == 0 && user.stored && user.stored->deleted_ms > arrived_ms;
+  if (verdict == auth::Absence::ended || is_older ||
+      (verdict == auth::Absence::unrecorded && loop_.node.is_alone()))
     return refusal(its_user(" is deleted"), Refusal::Kind::final);
-  // In a cluster, it may be in the files of another node.
-  if (is_unknown) return refusal(its_user(" is not in the files of this node"));
-  if (users.is_disabled(tenant, author.user))
+  // Its rights were checked when it came, so it is enough that some node has the user.
+  if (verdict > auth::Absence::elsewhere)
+    return refusal(its_user(" has left the files or the database"));
+  if (user.is_disabled && user.state != auth::User::withdrawn)
     return refusal(its_user(" or its tenant is disabled"));
   if (auth::is_client_banned(*users.records(), tenant, author.user, author.client_id, loop_.now_ms))
     return refusal(its_user(" or its client id is banned"));
@@ -78,11 +100,12 @@ RefusalRef DueMessages::judge_author(std::string_view tenant, const Author& auth
 }
 
 /// Logs the refusal, and returns what the queue must do with the message.
-queue::Outcome DueMessages::not_published(std::string_view tenant, const Refusal& why) {
+queue::Outcome DueMessages::not_published(std::string_view tenant, const Refusal& why,
+                                          bool has_left) {
   constexpr mqtt::TimeMs kWarnEveryMs = 10'000;
   const bool drops = why.kind == Refusal::Kind::final;
   // Its queue reports a drop, and the node reports its disk.
-  if (!drops && why.kind != Refusal::Kind::failure)
+  if (!drops && !has_left && why.kind != Refusal::Kind::failure)
     loop_.workspace.symptoms.add(problem::Kind::limit_reached, tenant, why.why,
                                  "a delayed message is held for another try");
   if (mqtt::TimeMs& warn_ms = drops ? warn_of_drop_ms_ : warn_of_wait_ms_;
@@ -102,7 +125,9 @@ void DueMessages::publish(Publish&& due, mqtt::TimeMs arrived_ms, Told told) {
     loop_.tell_tracer(trace::What::refused, tenant, due.publication, due.author.client_id,
                       barred->why);
     if (barred->kind != Refusal::Kind::final) note_barred(tenant, due.author);
-    return told(not_published(tenant, *barred));
+    // No limit is at fault if its user has left.
+    const bool has_left = loop_.owners.judge(owner_of(tenant, due.author)).waits();
+    return told(not_published(tenant, *barred, has_left));
   }
   stand_ins_.submit(
       std::move(due), [this, tenant, told = std::move(told)](const PublishOutcome& outcome) {
@@ -114,7 +139,7 @@ void DueMessages::publish(Publish&& due, mqtt::TimeMs arrived_ms, Told told) {
 
 void DueMessages::note_barred(std::string_view tenant, const Author& author) {
   Barred& barred = barred_[std::string(tenant)];
-  const std::pair<std::string, std::string> key(author.user, author.client_id);
+  const Barred::Key key(author.user, author.client_id, author.generation);
   if (!barred.held_ms.contains(key)) {
     if (barred.bytes >= kBarredBytes) return;
     barred.bytes += bytes_of(author.user, author.client_id);
@@ -139,8 +164,9 @@ void DueMessages::tick() {
     Barred& barred = at->second;
     bool wakes = false;
     std::erase_if(barred.held_ms, [&](const auto& one) {
-      const auto& [user, client_id] = one.first;
-      const RefusalRef why = judge_author(tenant, {client_id, user}, one.second);
+      const auto& [user, client_id, generation] = one.first;
+      const RefusalRef why = judge_author(
+          tenant, {.client_id = client_id, .user = user, .generation = generation}, one.second);
       const bool is_decided = !why || why->kind == Refusal::Kind::final;
       const bool is_over = is_decided || one.second + 2 * queue::kLongestPauseMs < loop_.now_ms;
       wakes |= is_decided;

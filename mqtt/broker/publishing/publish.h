@@ -12,6 +12,7 @@
 #include <string_view>
 #include <variant>
 
+#include "mqtt/access/auth/owners.h"
 #include "mqtt/broker/dispatch/match_cache.h"
 #include "mqtt/broker/room/demand.h"
 #include "mqtt/protocol/codec/types.h"
@@ -60,6 +61,7 @@ struct Author {
   std::string_view user{};         ///< empty: anonymous
   bool is_rule = false;            ///< its messages enter no rule again
   std::uint32_t most_delayed = 0;  ///< auth::UserLimits::delayed_messages
+  auth::Generation generation = 0;
 };
 
 struct Publish {

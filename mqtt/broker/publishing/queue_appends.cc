@@ -323,7 +323,8 @@ void QueueAppends::add_copy(Pipeline& pipeline, Publish& publish) {
   mqtt::PublicationView copy = publish.publication;
   mqtt::PublicationInfo& info = copy.info;
   properties_.clear();
-  queue::put_envelope(properties_, stamp_of(publish), info);
+  queue::put_envelope(properties_, stamp_of(publish), info,
+                      is_delayed ? publish.author.generation : 0);
   copy.properties = properties_.append(copy.properties);
   info.marks = marks;
   if (is_delayed) info.retain = info.retains_later;
@@ -344,8 +345,7 @@ void QueueAppends::add_copy(Pipeline& pipeline, Publish& publish) {
   head.line =
       queue::DueOrder::line_of(hash_of({}, delayed.topic), hash_of(author.user, delayed.topic));
   // A new user does not inherit the count of a deleted one.
-  const auto stored = loop_.authority.directory().stored_user(pipeline.tenant, author.user);
-  head.author = hash_of(author.user, {}) + (stored ? stored->deleted_ms : 0);
+  head.author = queue::author_of(author.user, auth::number_of(author.generation));
   head.most = author.most_delayed;
 }
 

@@ -50,19 +50,55 @@ void Wills::round() {
 }
 
 void Wills::submit(RangeId range, const inbox::PublishWill& will) {
+  const auto postpone = [this, range, intent = will.intent] {
+    loop_.ready.inbox.emplace_back(IntentsDone{range, {intent}, {}, true});
+  };
+  const auth::Owner owner{will.name.tenant, will.user, will.name.client_id, will.generation};
+  const auth::Absence absence = loop_.owners.judge(owner);
+  if (absence.waits()) return postpone();
+  const bool is_allowed =
+      absence.verdict != auth::Absence::ended &&
+      loop_.rights.may_publish_will(auth::stored_identity(owner.tenant, owner.user),
+                                    owner.client_id, will.publication->topic());
+  if (!is_allowed || !loop_.owners.is_in_database(owner)) return send(range, will, is_allowed);
+  ++open_;
+  loop_.owners.ask(owner, [this, range, will, postpone](const auth::IdentityRef& who) {
+    --open_;
+    who&& loop_.node.shared.leases().may_act() ? send(range, will, has_right(who, will))
+                                               : postpone();
+  });
+}
+
+/// The listener is not stored, so the default role of any will do. An HTTP service for rights has
+/// been asked when the connection ended.
+bool Wills::has_right(const auth::IdentityRef& who, const inbox::PublishWill& will) {
+  const auth::Directory& users = loop_.authority.directory();
+  if (!who->given && users.has_rights_service()) return true;
+  const mqtt::Publication& message = *will.publication;
+  const auth::Traits traits{message.info().qos, message.info().retain,
+                            static_cast<std::uint32_t>(message.payload().size())};
+  const auto allows = [&](std::string_view role) {
+    auth::Access access{auth::with_listener_role(who, role), nullptr};
+    return loop_.rights.decide(access, auth::Action::publish, will.name.client_id, message.topic(),
+                               traits) == auth::Decision::allowed;
+  };
+  const std::vector<std::string>& roles = users.default_roles().listeners;
+  return roles.empty() ? allows({}) : std::ranges::any_of(roles, allows);
+}
+
+void Wills::send(RangeId range, const inbox::PublishWill& will, bool is_allowed) {
   const auto done = [this, range, intent = will.intent](const PublishOutcome&) {
     loop_.ready.inbox.emplace_back(IntentsDone{range, {intent}});
   };
   const std::string_view topic = will.publication->topic();
-  const auth::Identity identity = auth::stored_identity(will.publication->tenant(), will.user);
-  const session::Limits& limits = limits_.of(identity.tenant);
+  const std::string& tenant = will.name.tenant;
+  const session::Limits& limits = limits_.of(tenant);
   if (topic.starts_with(topic::kDelayed) ||  // a will from level 1 may have such a topic
-      (limits.sparkplug && topic.starts_with(kCertificates)) ||
-      !loop_.rights.may_publish_will(identity, will.name.client_id, topic)) {
-    loop_.stats.done(EventKind::will_dist_error, identity.tenant, topic);
+      (limits.sparkplug && topic.starts_with(kCertificates)) || !is_allowed) {
+    loop_.stats.done(EventKind::will_dist_error, tenant, topic);
     return done({});
   }
-  loop_.stats.done(EventKind::will_disted, identity.tenant, topic);
+  loop_.stats.done(EventKind::will_disted, tenant, topic);
   if (!SKALD_GUARD(Guard::kIntentAfterWill)) done({});
   ++open_;
   const auto completion = [this, done](const PublishOutcome& outcome) {

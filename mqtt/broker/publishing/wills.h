@@ -1,5 +1,6 @@
 // Publishes the wills that are due in the inbox ranges that this node leads, each in the name of
-// its session. Rights are checked again.
+// its session. Rights are checked again, and those of a database are read again. A will that
+// must wait goes back to its range (mqtt/node/stores/waiting_wills.h).
 //
 // A stop can make very many wills due at once. The range would repeat those that the stop cuts off,
 // and their receivers remember too few publishers to notice that. So a loop that stops publishes
@@ -33,6 +34,8 @@ class Wills {
 
  private:
   void submit(RangeId range, const inbox::PublishWill& will);
+  bool has_right(const auth::IdentityRef& who, const inbox::PublishWill& will);
+  void send(RangeId range, const inbox::PublishWill& will, bool is_allowed);
 
   LoopState& loop_;
   const TenantLimits& limits_;

@@ -68,6 +68,13 @@ inbox::Quota quota_of(const session::Limits& limits) {
   return {limits.max_queued_messages, limits.max_queued_bytes, limits.max_subscriptions};
 }
 
+/// An imported session may be for a listener with a mount point.
+std::uint64_t mount_of(const LoopState& loop, const Connection& client) {
+  const std::string_view mount_point = client.session().mount_point();
+  if (!mount_point.empty()) return inbox::name_hash({}, mount_point) | 1;
+  return loop.owners.is_on() && !client.peer().own ? inbox::kNoMount : 0;
+}
+
 /// True if a session that has no inbox::Attach::mount has subscriptions outside the client's mount
 /// point (design.md section 5). A queue's member is stored under the queue's id, which tells
 /// nothing.
@@ -87,7 +94,7 @@ bool leads_out(LoopState& loop, const Connection& client, const inbox::SessionSt
 inbox::Incarnation former_up_to(LoopState& loop, const Connection& client) {
   if (client.session().clean_start()) return 0;
   const auth::Identity& who = *client.identity();
-  const auto user = loop.authority.directory().stored_user(who.tenant, who.user);
+  const auto user = loop.authority.directory().resolve(who.tenant, who.user).stored;
   if (!user || user->deleted_ms > loop.now_ms) return 0;
   return user->deleted_ms * 1000 << inbox::kIncarnationBits;
 }
@@ -127,6 +134,8 @@ void Attachments::attach(Connection& connection) {
   const bool needs_no_range = loop_.node.is_alone() && !session.connect_packet().will &&
                               !has_presence(connection) &&
                               session.requested_expiry_s(session.limits()) == 0;
+  if (session.connect_packet().will || session.requested_expiry_s(session.limits()) > 0)
+    loop_.owners.note_possession(*connection.identity());
   if (needs_no_range || connection.peer().own) return submit(connection);
   const RangeId range = inbox_.range_for({connection.identity()->tenant, client_id});
   const auto& will = session.connect_packet().will;
@@ -178,8 +187,9 @@ void Attachments::submit(Connection& connection, std::optional<RangeId> admitted
     attach.clean_start = true;
     attach.not_after = attaching.former_up_to;
   }
-  if (!session.mount_point().empty())
-    attach.mount = inbox::name_hash({}, session.mount_point()) | 1;
+  attach.generation = connection.generation;
+  attach.adopts = attaching.adopts;
+  attach.mount = mount_of(loop_, connection);
   attach.expiry_s = session.requested_expiry_s(session.limits());
   attach.reach = session.window_to_come();
   attach.asks_for_expiry = session.is_v5() || session.limits().has_v3_expiry;
@@ -328,19 +338,45 @@ void Attachments::refuse(const AttachWait& wait, Connection& connection,
     connection.refuse(ReasonCode::server_busy, End::quota, "too many connections of the tenant");
     return;
   }
-  const bool foreign = result.result == inbox::Result::foreign;
-  if (foreign && (foreign_session_ == config::ForeignSession::replace ||
-                  !loop_.authority.directory().knows(tenant, result.user))) {
-    attaching_.at(wait.session).take_from = result.incarnation;
-    submit(connection);
+  if (result.result == inbox::Result::foreign) return judge_foreign(connection, result);
+  attaching_.erase(wait.session);
+  connection.refuse(ReasonCode::server_unavailable, End::server_busy, "");
+}
+
+/// Resumes or replaces a session whose user, generation or mount point is not the client's, or
+/// refuses the client. Nothing has changed so far.
+void Attachments::judge_foreign(Connection& connection, const inbox::OperationResult& result) {
+  using Standing = auth::Owners::Standing;
+  Attaching& attaching = attaching_.at(connection.session_id);
+  const auth::Owner client = connection.owner();
+  const auth::Owner owner{client.tenant, result.user, client.client_id, result.generation};
+  const Standing standing = loop_.owners.standing(owner, auth::source_of(client.generation));
+  const bool is_own = owner.user == client.user && standing == Standing::own;
+  if (is_own && attaching.adopts != result.incarnation &&
+      (owner.generation != client.generation || result.session_present)) {
+    attaching.adopts = result.incarnation;
+    if (!result.session_present) return submit(connection);
+    loop_.ready.inbox.emplace_back(
+        SessionStateWanted{{connection.identity()->tenant, connection.client_id()},
+                           connection.session_id,
+                           result.incarnation});
     return;
   }
-  attaching_.erase(wait.session);
-  connection.refuse(foreign ? ReasonCode::not_authorized : ReasonCode::server_unavailable,
-                    foreign ? End::not_authorized : End::server_busy,
-                    !foreign ? ""
-                    : result.user == connection.identity()->user
-                        ? "its session has another mount point"
+  // Under a client's id, an own client is that of `skald ctl end`, which has done its work.
+  if (foreign_session_ == config::ForeignSession::replace || owner.user == auth::kOwnMark ||
+      loop_.owners.judge(owner).verdict >= auth::Absence::ended ||
+      loop_.authority.directory().resolve(owner.tenant, owner.user).state == auth::User::shut_out) {
+    attaching.take_from = result.incarnation;
+    return submit(connection);
+  }
+  if (owner.user == client.user && !is_own)
+    loop_.workspace.symptoms.add(problem::Kind::owner_changed, owner.tenant, owner.user,
+                                 auth::kOwnerChanged);
+  attaching_.erase(connection.session_id);
+  connection.refuse(ReasonCode::not_authorized, End::not_authorized,
+                    is_own ? "its session has another mount point"
+                    : owner.user == client.user
+                        ? auth::kOwnerChanged
                         : "the client identifier is in use by another user");
 }
 
@@ -430,10 +466,18 @@ void Attachments::grant(std::uint64_t session, std::optional<inbox::SessionState
 void Attachments::on_state(const SessionStateFound& found) {
   const auto attaching = attaching_.find(found.session);
   if (attaching == attaching_.end()) return;
-  if (Connection& client = *attaching->second.connection;
-      found.state && leads_out(loop_, client, *found.state)) {
+  Connection& client = *attaching->second.connection;
+  // From level 5 on, this is checked before the Attach, and only if the inbox cannot do it.
+  if (found.state && !(client.attached && loop_.owners.is_on()) &&
+      leads_out(loop_, client, *found.state)) {
+    if (!client.attached) attaching_.erase(attaching);
     return client.refuse(ReasonCode::not_authorized, End::not_authorized,
                          "the stored session has subscriptions outside the listener's mount point");
+  }
+  if (!client.attached && found.state) return go_on(found.session, inbox::Arrival::Next::attach);
+  if (!client.attached) {
+    attaching_.erase(attaching);
+    return client.refuse(ReasonCode::server_unavailable, End::server_busy, "");
   }
   if (found.state) return grant(found.session, found.state);
   // The session's state was not found: either a newer connection has taken the session, or the
@@ -492,6 +536,10 @@ void Attachments::previous_gone(const Evicted& evicted) {
 /// and no presence events, it is accepted and then closed as taken over. In all other cases it is
 /// closed without CONNACK.
 void Attachments::overtaken(Connection& connection) {
+  // An operator's CONNACK must mean that the session has ended.
+  if (connection.identity()->kind == auth::ClientKind::operator_)
+    return go_on(connection.session_id,
+                 attaching_.at(connection.session_id).arrival.previous_lapsed());
   if (connection.session().clean_start() &&
       !(has_presence(connection) && SKALD_GUARD(presence::Guard::kNoConnackUntold))) {
     attaching_.at(connection.session_id).evicted = true;
@@ -583,6 +631,12 @@ void Attachments::detach(Connection& connection, bool stopping) {
 /// be asked, the Detach waits for its answer.
 bool Attachments::may_leave_will(Connection& client) {
   if (!client.will || !loop_.rights.decides_wills_early()) return true;
+  // The user may return, and the database is asked when the will is due.
+  const auth::Owner owner = client.owner();
+  if (loop_.owners.judge(owner).waits() ||
+      (auth::is_row(auth::source_of(owner.generation)) && loop_.owners.is_in_database(owner) &&
+       !client.access().service))
+    return true;
   const auto refuse = [this, tenant = client.identity()->tenant, topic = client.will->topic] {
     loop_.stats.done(EventKind::will_dist_error, tenant, topic);
   };

@@ -83,8 +83,9 @@ class Attachments {
     // A session up to this incarnation belongs to a deleted user of the same name, and must not be
     // resumed. 0 if there was no such user, or once the session is known to be newer.
     inbox::Incarnation former_up_to = 0;
-    bool evicted = false;  // taken over by a newer connection: close after CONNACK
-    std::string rival{};   // the address of the displaced connection
+    inbox::Incarnation adopts = 0;  // see inbox::Attach
+    bool evicted = false;           // taken over by a newer connection: close after CONNACK
+    std::string rival{};            // the address of the displaced connection
     // The liveness epoch of the node on which the session's previous connection runs.
     LivenessEpoch occupied_by{};
     std::optional<RangeId> line{};  // the range for which the attach is queued in Admission, if any
@@ -94,6 +95,7 @@ class Attachments {
   bool attach_in_memory(Connection& connection, const inbox::Attach& attach);
   void answered(const AttachWait& wait, const inbox::OperationResult& result);
   void refuse(const AttachWait& wait, Connection& connection, const inbox::OperationResult& result);
+  void judge_foreign(Connection& connection, const inbox::OperationResult& result);
   void go_on(std::uint64_t session, inbox::Arrival::Next next);
   bool has_lapsed(LivenessEpoch epoch) const;
   void take_from_lapsed();

@@ -258,12 +258,18 @@ class ErasureSearch {
     erase(Erase::OfMessage{session->birth, number_, is_qos2});
   }
 
-  /// An intent ends by itself, and the next round finds what it has published.
+  /// An intent ends by itself, and the next round finds what it has published. Only a will that
+  /// waits for its user must be dropped.
   void search_intent() {
     const auto intent = inbox::read_intent(number_, prefix_, value());
     const auto* const will = intent ? std::get_if<inbox::PublishWill>(&*intent) : nullptr;
-    answer.hits += match_.has_client(name_.client_id, will != nullptr ? will->user : "") ||
-                   (will != nullptr && match_.has_topic(will->publication->topic()));
+    if (!match_.has_client(name_.client_id, will != nullptr ? will->user : "") &&
+        !(will != nullptr && match_.has_topic(will->publication->topic())))
+      return;
+    ++answer.hits;
+    const auto& replica = static_cast<InboxReplica&>(*store_.replica(range_.descriptor().id));
+    if (!question_.dry_run && replica.waiting_wills().has(number_))
+      command.operations.emplace_back(inbox::OutboxDone{{number_}});
   }
 
   void search_receipt() {

@@ -57,9 +57,17 @@ void InboxPeers::ask(const broker::FetchMessages& wanted) {
 
 void InboxPeers::search(inbox::SearchQuestion question, Searched done) {
   const NodeId at = placement_.leader_elsewhere(question.from);
-  if (!at) return search_here(service_, question, std::move(done));
+  if (!at) return search_at_leader(question, std::move(done));
   question.id = last_question_ + 1;
   put({0, {}, at, store_.now_ms(), std::move(done)}, std::move(question));
+}
+
+void InboxPeers::search_at_leader(const inbox::SearchQuestion& question, Searched done) {
+  if (question.what != inbox::SearchQuestion::For::owners)
+    return search_here(service_, question, std::move(done));
+  const range::Range* range = placement_.led_here(question.from);
+  if (range == nullptr) return done({});
+  done(static_cast<InboxReplica&>(*store_.replica(range->descriptor().id)).find_owners(question));
 }
 
 void InboxPeers::put(const Question& question, const inbox::PeerMessage& message) {
@@ -162,16 +170,9 @@ void InboxPeers::intents_done(const broker::IntentsDone& done) {
       static_cast<InboxReplica*>(replica)->events_done(done.events);
     return;
   }
-  if (const NodeId at = placement_.leader_elsewhere(done.range)) {
-    send(at, inbox::CarriedOut{done.range.value, done.intents});
-  } else {
-    done_here(done.range, done.intents);
-  }
-}
-
-void InboxPeers::done_here(RangeId range, const std::vector<std::uint64_t>& intents) {
-  if (auto* replica = store_.replica(range); replica != nullptr && replica->has_machine())
-    static_cast<InboxReplica*>(replica)->intents_done(intents);
+  const inbox::CarriedOut report{done.range.value, done.intents, done.is_postponed};
+  const NodeId at = placement_.leader_elsewhere(done.range);
+  at ? send(at, report) : hear_one(at, report);
 }
 
 void InboxPeers::previous_gone(broker::Evicted evicted) {
@@ -229,7 +230,7 @@ void InboxPeers::hear_one(NodeId from, inbox::FetchAnswer& answer) {
 }
 
 void InboxPeers::hear_one(NodeId from, const inbox::SearchQuestion& question) {
-  search_here(service_, question, [this, from, id = question.id](inbox::SearchAnswer answer) {
+  search_at_leader(question, [this, from, id = question.id](inbox::SearchAnswer answer) {
     answer.id = id;
     send(from, std::move(answer));
   });
@@ -244,8 +245,9 @@ void InboxPeers::hear_one(NodeId, const inbox::PassOnQos0& pass) {
   for (const inbox::Unlogged& item : pass.items) pass_on_here(item);
 }
 
-void InboxPeers::hear_one(NodeId, inbox::CarriedOut& done) {
-  done_here(RangeId{done.range}, done.intents);
+void InboxPeers::hear_one(NodeId, const inbox::CarriedOut& done) {
+  if (auto* replica = store_.replica(RangeId{done.range}); replica && replica->has_machine())
+    static_cast<InboxReplica*>(replica)->intents_done(done.intents, done.is_postponed);
 }
 
 /// Accepts a batch from a range's leader, keeping only the items for connections of this node's
@@ -264,6 +266,10 @@ void InboxPeers::hear_one(NodeId, inbox::PeerBatch& batch) {
     pass(batch.evictions, &broker::InboxBatch::evictions);
   pass(batch.settled, &broker::InboxBatch::settled);
   pass(batch.waiting, &broker::InboxBatch::waiting);
+  for (auto& [range, will] : batch.wills) {
+    out_.batches[inbox::name_hash(will.name) % out_.batches.size()].wills.emplace_back(
+        RangeId{range}, std::move(will));
+  }
   for (queue::Claims& claims : batch.claims) {
     const std::size_t loop = loop_of(claims.consumer.number);
     if (claims.consumer.epoch != service_.epoch() || loop >= out_.batches.size()) continue;

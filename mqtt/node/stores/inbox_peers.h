@@ -81,7 +81,7 @@ class InboxPeers {
   void send(NodeId to, const inbox::PeerMessage& message);
   bool is_far_behind(NodeId node) const;
   void count_shed(const mqtt::Publication& publication);
-  void done_here(RangeId range, const std::vector<std::uint64_t>& intents);
+  void search_at_leader(const inbox::SearchQuestion& question, Searched done);
   void pass_on_here(const inbox::Unlogged& item);
 
   void hear_one(NodeId from, const inbox::StateQuestion& question);
@@ -89,7 +89,7 @@ class InboxPeers {
   void hear_one(NodeId from, const inbox::FetchQuestion& question);
   void hear_one(NodeId from, inbox::FetchAnswer& answer);
   void hear_one(NodeId from, const inbox::PassOnQos0& pass);
-  void hear_one(NodeId from, inbox::CarriedOut& done);
+  void hear_one(NodeId from, const inbox::CarriedOut& done);
   void hear_one(NodeId from, inbox::PeerBatch& batch);
   void hear_one(NodeId from, inbox::PreviousGone& gone);
   void hear_one(NodeId from, const inbox::ClaimsQuestion& question);

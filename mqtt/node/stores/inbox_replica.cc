@@ -163,9 +163,14 @@ std::vector<problem::Symptom> InboxReplica::look_around() {
   if (!range().leads_up_to_date()) return all;
   review_owners();
   const auth::DirectoryRef known = users();
+  const std::size_t done_before = done_.size();
   for (inbox::PublishWill& will :
        wills_.take_due(inbox_of(range()), service_.node(), service_.store().wall_ms()))
     pass_will(std::move(will), known.get());
+  if (const std::size_t dropped = done_.size() - done_before)
+    service_.store().notice(
+        Notice::Level::warning,
+        "wills that have waited in vain for their users: " + std::to_string(dropped));
   if (problem::Symptoms symptoms; owners_ && known) {
     owners_->report(*known, symptoms);
     all.append_range(symptoms.take());

@@ -23,8 +23,10 @@
 #include "mqtt/node/stores/backup_pause.h"
 #include "mqtt/node/stores/expiry_search.h"
 #include "mqtt/node/stores/member_review.h"
+#include "mqtt/node/stores/owner_review.h"
 #include "mqtt/node/stores/service.h"
 #include "mqtt/node/stores/stored_usage.h"
+#include "mqtt/node/stores/waiting_wills.h"
 #include "mqtt/state/inbox/machine.h"
 #include "mqtt/state/inbox/peer_messages.h"
 #include "mqtt/state/queue/block.h"
@@ -67,7 +69,11 @@ class InboxReplica final : public host::Replica {
       : Replica(std::move(range)), service_(service), out_(out), usage_(service) {}
 
   /// Reports intents that have been carried out, so that the range can remove them from its outbox.
-  void intents_done(const std::vector<std::uint64_t>& intents);
+  /// With `is_postponed`, they are wills that must be tried again.
+  void intents_done(const std::vector<std::uint64_t>& intents, bool is_postponed);
+  const WaitingWills& waiting_wills() const { return wills_; }
+  /// Answers a search For::owners. Requires: this replica is the leader.
+  inbox::SearchAnswer find_owners(const inbox::SearchQuestion& question);
   /// Reports presence events that have been published. Removing them from the outbox is not urgent,
   /// so it waits for the next tick.
   void events_done(const std::vector<std::uint64_t>& events);
@@ -88,8 +94,8 @@ class InboxReplica final : public host::Replica {
   void end_pause() { pause_.end(); }
   tenant::Amount cost() const { return usage_.cost(); }
   /// Call it once a second, because an idle range gets no ticks, while time and other ranges change
-  /// what its backlogs may hold. Requires: has_machine().
-  std::vector<problem::Symptom> look_at_backlogs();
+  /// what its backlogs may hold, and who owns them. Requires: has_machine().
+  std::vector<problem::Symptom> look_around();
   range::LoadReport load() {
     return load_.report(range().descriptor().boundary, service_.node().now_us());
   }
@@ -120,6 +126,9 @@ class InboxReplica final : public host::Replica {
   void repeat_transfers();
   void wake_delayed();
   void review_backlogs();
+  void review_owners();
+  auth::DirectoryRef users();
+  void pass_will(inbox::PublishWill will, const auth::Directory* users);
   void remove_routes(inbox::RemoveRoutes remove);
 
   Service& service_;
@@ -129,9 +138,11 @@ class InboxReplica final : public host::Replica {
   ExpirySearch expiry_search_;
   MemberReview members_;
   BacklogReview backlogs_{service_.node().budgets()};
+  WaitingWills wills_;
+  std::shared_ptr<OwnerReview> owners_;  // null unless it leads the first range
   range::LoadMeter load_{Random(id().value)};
   bool proposing_ = false;
-  std::vector<inbox::Operation> found_;  // by those three, for the next proposals
+  std::vector<inbox::Operation> found_;  // by the reviews, for the next proposals
   bool leads_ = false;                   // whether this replica led at the last repeat()
   raft::Term led_term_ = 0;              // in which it led at the last applied(); 0: it did not
   raft::Term last_led_term_ = 0;         // the latest in which it is known to have led

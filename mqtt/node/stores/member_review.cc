@@ -9,8 +9,8 @@ namespace {
 /// A disabled user may come back, so its messages wait.
 bool is_barred(auth::Authorizer& authorizer, const auth::Identity& who, const queue::Member& member,
                std::string_view queue) {
-  const auth::Directory& users = *authorizer.directory();
-  if (!users.is_enabled(who)) return users.is_deleted(who.tenant, who.user);
+  const auth::User user = authorizer.directory()->resolve(who.tenant, who.user);
+  if (user.is_disabled) return user.state == auth::User::deleted;
   return authorizer.decide(who, auth::Action::subscribe, member.client_id,
                            queue::subscription_of(queue, member)) == auth::Decision::denied;
 }

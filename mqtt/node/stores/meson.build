@@ -2,7 +2,7 @@ services_sources = files('dist_service.cc', 'inbox_peers.cc', 'inbox_replica.cc'
   'inbox_service.cc', 'epoch_ends.cc', 'node_liveness.cc', 'retain_service.cc', 'service.cc',
   'stored_usage.cc', 'record_writer.cc', 'range_levels.cc', 'cleanup.cc',
   'cleanups.cc', 'stream_reads.cc', 'store_symptoms.cc', 'member_review.cc', 'inspection.cc',
-  'erasure_search.cc', 'backlog_review.cc')
+  'erasure_search.cc', 'backlog_review.cc', 'owner_review.cc', 'waiting_wills.cc')
 services_dependencies = [config, auth, dist, inbox, retain, dispatch]
 services_lib = static_library('skald_services', services_sources, include_directories: root,
   implicit_include_directories: false, dependencies: [hot_unit, host, services_dependencies])

@@ -9,6 +9,37 @@
 #include "mqtt/state/presence_guards.h"
 
 namespace skald::inbox {
+namespace {
+
+/// What an Attach may do with an existing session.
+struct Claim {
+  bool is_foreign;
+  bool doubts_mount;  ///< the session does not know its mount point
+  bool resumes;
+};
+
+Claim claim_of(const Session& session, const Attach& attach, std::uint32_t level) {
+  const bool is_adopted = attach.adopts == session.incarnation;
+  const bool same_user =
+      session.user() == attach.user && (session.generation == attach.generation || is_adopted);
+  // A session that has ended is held while its will is pending. Otherwise another user could
+  // trigger a will that the client would have cancelled by returning.
+  const bool is_held = session.online() || SKALD_GUARD(Guard::kOfflineHeld);
+  const bool may_take = attach.take_from_others || attach.take_from == session.incarnation;
+  // A session with expiry 0 ends with its current connection, so it cannot be resumed.
+  const bool has_ended = session.online() && session.expiry_s == 0;
+  const bool goes_on = session.inbox != nullptr && !attach.clean_start && !has_ended;
+  const std::uint64_t mount = goes_on ? session.inbox->mount : 0;
+  const bool doubts_mount = goes_on && mount == 0 && attach.mount % 2 == 1 && !is_adopted &&
+                            allows(level, Feature::owners);
+  const bool is_moved =
+      doubts_mount || (mount != 0 && mount != (attach.mount != 0 ? attach.mount : kNoMount));
+  return {.is_foreign = !may_take && (same_user ? is_moved : is_held),
+          .doubts_mount = doubts_mount,
+          .resumes = goes_on && same_user && !is_moved};
+}
+
+}  // namespace
 
 // Among other checks, the connection must belong to the same liveness epoch as the command channel
 // that carried the Attach. The range rejects the channels of ended epochs, and an Attach sent
@@ -38,19 +69,9 @@ void StateMachine::run(Work& work, const Attach& attach) {
       work.list(Result::late).incarnation = session->incarnation;
       return;
     }
-    const bool same_user = session->user() == attach.user;
-    // A session that has ended is held while its will is pending. Otherwise another user could
-    // trigger a will that the client would have cancelled by returning.
-    const bool is_held = session->online() || SKALD_GUARD(Guard::kOfflineHeld);
-    const bool may_take = attach.take_from_others || attach.take_from == session->incarnation;
-    if (!same_user && is_held && !may_take) return refuse_foreign(work, *session);
-    // A session with expiry 0 ends with its current connection, so it cannot be resumed.
-    const bool has_ended = session->online() && session->expiry_s == 0;
-    resumes = same_user && session->inbox != nullptr && !attach.clean_start && !has_ended;
-    if (resumes && session->inbox->mount != 0 && session->inbox->mount != attach.mount) {
-      if (!may_take) return refuse_foreign(work, *session);
-      resumes = false;
-    }
+    const Claim claim = claim_of(*session, attach, work.context.level);
+    if (claim.is_foreign) return refuse_foreign(work, *session, claim.doubts_mount);
+    resumes = claim.resumes;
     replaces = session->inbox != nullptr;
   }
   const bool takes_place = found.session != nullptr && table_.owner_of(*found.session);
@@ -110,14 +131,16 @@ void StateMachine::ask_to_leave(Work& work, Session& session, const Attach& atta
       {.operation = work.operation, .result = Result::occupied, .previous = owner});
 }
 
-/// Refuses an Attach to another user's session. The result names that user, so that the caller can
-/// retry and take the session if the user no longer exists.
-void StateMachine::refuse_foreign(Work& work, const Session& session) {
+/// Refuses an Attach before it has changed anything. The result names the session's owner, so that
+/// the caller can retry, and resume or replace the session.
+void StateMachine::refuse_foreign(Work& work, const Session& session, bool doubts_mount) {
   work.applied.reply.results.push_back({.operation = work.operation,
                                         .result = Result::foreign,
+                                        .session_present = doubts_mount,
                                         .incarnation = session.incarnation,
                                         .previous = std::nullopt,
-                                        .user = std::string(session.user())});
+                                        .user = std::string(session.user()),
+                                        .generation = session.generation});
 }
 
 /// Cleans up after the previous connection. Handles its will according to [MQTT-3.1.4-3] and MQTT
@@ -158,12 +181,14 @@ void StateMachine::take(Work& work, Session& session, const Attach& attach, bool
   session.incarnation = next_number(work);
   if (!resumes) session.birth = session.incarnation;
   session.expiry_s = attach.expiry_s;
+  if (allows(work.context.level, Feature::owners)) session.generation = attach.generation;
   session.drained = false;
   session.will = attach.will ? attach.will->publication : mqtt::PublicationRef();
   session.will_delay_s = attach.will ? attach.will->delay_s : 0;
   const bool is_anew = session.inbox != nullptr && begin_anew(*session.inbox);
   if (Inbox* const inbox = session.inbox.get()) {
     inbox->quota = &*quotas_.insert(attach.quota).first;
+    if (attach.adopts != 0 && attach.mount % 2 == 1) inbox->mount = attach.mount;
     if (inbox->routed_after == 0) inbox->routed_after = session.incarnation;
     inbox->idle.asks_for_expiry = attach.asks_for_expiry;
     if (inbox->traffic().messages.empty() || inbox->idle.since_min == 0)

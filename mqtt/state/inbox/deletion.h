@@ -115,8 +115,9 @@ struct SearchQuestion {
     sessions,  // of the target's clients and user
     messages,
     blocks,  // any of the tenant's queues and streams; they are only counted
+    owners,  // of any tenant, whose names are the target's clients (owner_review.h); level 5
   };
-  friend constexpr For highest(For) { return For::blocks; }
+  friend constexpr For highest(For) { return For::owners; }
 
   std::uint64_t id = 0;
   std::string tenant{};

@@ -63,7 +63,8 @@ void StateMachine::publish_will(Work& work, Session& session) {
                      .name = std::move(name),
                      .user = std::string(session.user()),
                      .publication = mqtt::Publication::make(info, will.tenant(), will.topic(),
-                                                            will.properties(), will.payload())};
+                                                            will.properties(), will.payload()),
+                     .generation = session.generation};
   if (allows(work.context.level, Feature::will_due_time)) {
     // A will has no due time if its session is taken by force, or was detached at a lower level.
     intent.due_ms = will.info().stamp_ms != 0 ? will.info().stamp_ms : info.stamp_ms;

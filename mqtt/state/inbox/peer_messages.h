@@ -66,8 +66,12 @@ struct PassOnQos0 {
 struct CarriedOut {
   std::uint64_t range = 0;
   std::vector<std::uint64_t> intents;
+  bool is_postponed = false;  ///< they are wills that it cannot publish now
 
-  void fields(auto& f) { f(range, intents); }
+  void fields(auto& f) {
+    f(range, intents);
+    if (f.since(5)) f(is_postponed);
+  }
 };
 
 /// Deliveries and notifications for sessions that are connected to the receiving node.
@@ -77,6 +81,8 @@ struct PeerBatch {
   std::vector<Settled> settled;
   std::vector<Waiting> waiting;
   std::vector<queue::Claims> claims{};
+  /// Wills of users that are in the files of the receiving node, each with its range.
+  std::vector<std::pair<std::uint64_t, PublishWill>> wills{};
 
   void fields(auto& f) {
     f(deliveries);
@@ -86,6 +92,9 @@ struct PeerBatch {
       f.constant(queue::kFormatVersion);
       f(one);
     });
+    if (!f.since(5)) return;
+    f.list(wills,
+           [&f](auto& one) { f(one.first, one.second.intent, one.second.name, one.second); });
   }
 };
 

@@ -163,7 +163,7 @@ class Inbox {
   Seq floor = 0;                 // messages up to here are the remains of an earlier session
   std::uint64_t end_due_us = 0;  // expiry time of an offline session; 0: never
   Incarnation routed_after = 0;  // see SessionState
-  std::uint64_t mount = 0;       // the Attach::mount with which it began
+  std::uint64_t mount = 0;       // the Attach::mount with which it began; 0: not known
   Idleness idle;
 
  private:
@@ -188,7 +188,8 @@ struct EpochSessions;
 struct SessionBase {
   Incarnation incarnation = 0;
   Incarnation birth = 0;
-  mqtt::PublicationRef will;  // null: none
+  std::uint64_t generation = 0;  // of its user; see Attach
+  mqtt::PublicationRef will;     // null: none
   std::uint32_t will_delay_s = 0;
   std::uint32_t expiry_s = 0;
   // The client was disconnected because its node stopped. Its will is not published if it comes
@@ -237,6 +238,7 @@ struct SessionRecord : SessionBase {
     if (quota && f.since(3)) f(routed_after);
     if (quota && f.since(4)) f(mount);
     if (quota && f.since(5)) f(idle, mark, floor);
+    if (f.since(5)) f(generation);
   }
 };
 

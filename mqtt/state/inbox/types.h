@@ -84,6 +84,7 @@ inline constexpr std::uint32_t kNeverExpires = 0xFFFFFFFF;  // [MQTT-3.1.2.11.2]
 /// The expiry of an MQTT 3 session, unless an operator has set one. Nobody has asked for it, so it
 /// spares a session that has messages (backlogs.cc).
 inline constexpr std::uint32_t kUsualExpiryS = 60 * 86'400;
+inline constexpr std::uint64_t kNoMount = 2;
 
 /// Gives the session to a connection. On success, any previous connection is fenced and told to
 /// close. The session is persistent if it is resumed or `expiry_s` is not 0. A session resumed with
@@ -112,18 +113,20 @@ struct Attach {
   /// disables the check.
   Incarnation not_after = 0;
   std::optional<Presence> presence{};
-  /// A digest of the client's mount point; 0 if it has none. A session that began with one resumes
-  /// only with the same. Otherwise it counts as another user's, except for a clean start.
+  /// An odd digest of the client's mount point, or kNoMount; 0 if the caller does not tell. A
+  /// session resumes only with the one that it began with. Otherwise it counts as another user's.
   std::uint64_t mount = 0;
   bool asks_for_expiry = false;  ///< the client or an operator has chosen `expiry_s`
   /// Asks for a Mark that covers this many messages. 0: none, as below level 5.
   std::uint32_t reach = 0;
+  std::uint64_t generation = 0;  ///< auth::Generation; a session of another one is foreign
+  Incarnation adopts = 0;        ///< but the caller has found this session to be its own
 
   void fields(auto& f) {
     f(name, owner, user, take_from_others, clean_start, expiry_s, will, quota, may_begin, take_from,
       may_connect, yields, not_after, presence);
     if (f.since(4)) f(mount);
-    if (f.since(5)) f(asks_for_expiry, reach);
+    if (f.since(5)) f(asks_for_expiry, reach, generation, adopts);
   }
 };
 
@@ -564,7 +567,7 @@ struct OperationResult {
   std::uint32_t target = 0;  // Insert: index of the target
   Result result = Result::done;
   // For Attach, the Session Present flag. For an Insert with Result::full, true if the session is
-  // online.
+  // online. With Result::foreign, true if the caller must check the session's mount point itself.
   bool session_present = false;
   // Subscribe: the subscription existed. Attach: see SessionState::is_anew.
   bool replaced = false;
@@ -580,6 +583,7 @@ struct OperationResult {
   bool unsettled = false;
   /// Encoded as the operation says.
   std::string answer{};
+  std::uint64_t generation = 0;  // with Result::foreign: the session's
 
   bool operator==(const OperationResult&) const = default;
   void fields(auto& f) {
@@ -591,6 +595,7 @@ struct OperationResult {
     if (previous) f(*previous);
     if (has_user) f(user);
     if (has_answer) f(answer);
+    if (result == Result::foreign && f.since(5)) f(generation);
   }
 };
 
@@ -682,10 +687,12 @@ struct PublishWill {
   mqtt::TimeMs due_ms = 0;
   /// If set, `due_ms` counts from the end of the node's liveness epoch, which follows its death.
   bool node_died = false;
+  std::uint64_t generation = 0;  ///< of `user`
 
   void fields(auto& f) {
     f(user, publication);
     if (f.since(4)) f(due_ms, node_died);
+    if (f.since(5)) f(generation);
   }
 };
 

@@ -4,6 +4,7 @@
 #include <charconv>
 #include <utility>
 
+#include "config/base/random.h"
 #include "mqtt/state/queue/dead_letter.h"
 
 namespace skald::queue {
@@ -45,7 +46,7 @@ std::string id_of_row(std::string_view message_id, std::size_t number) {
 }
 
 void put_envelope(std::string& properties, const Envelope& envelope) {
-  char text[Id::kSize + 40];
+  char text[Id::kSize + 48];
   char* at = std::copy_n(envelope.id.data(), Id::kSize, text);
   *at++ = ' ';
   at = std::to_chars(at, at + 20, envelope.time_ms).ptr;
@@ -54,7 +55,10 @@ void put_envelope(std::string& properties, const Envelope& envelope) {
     at = std::to_chars(at, at + 4, 1000 + envelope.micros).ptr;
     *point = '.';
   }
-  if (envelope.later_ms != 0) {
+  if (envelope.generation != 0) {
+    *at++ = '~';
+    at = std::to_chars(at, at + 16, envelope.generation, 16).ptr;
+  } else if (envelope.later_ms != 0) {
     *at++ = '+';
     at = std::to_chars(at, at + 5, envelope.later_ms).ptr;
   }
@@ -66,16 +70,22 @@ void put_envelope(std::string& properties, const Envelope& envelope) {
   put_user_property(properties, "$user", envelope.user);
 }
 
-void put_envelope(std::string& properties, const Stamp& stamp, const mqtt::PublicationInfo& info) {
+void put_envelope(std::string& properties, const Stamp& stamp, const mqtt::PublicationInfo& info,
+                  std::uint64_t generation) {
   const Id id = stamp.id();
   Envelope envelope{.id = id.text(),
                     .qos = static_cast<std::uint8_t>(info.qos),
                     .retain = info.retain,
                     .client_id = stamp.client_id,
                     .user = stamp.user,
-                    .later_ms = stamp.later_ms};
+                    .later_ms = stamp.later_ms,
+                    .generation = generation};
   envelope.set_time_us(stamp.time_us);
   put_envelope(properties, envelope);
+}
+
+std::uint64_t author_of(std::string_view user, std::uint64_t number) {
+  return Random(mqtt::persistent_epoch(user, {}).node.value).next() + number;
 }
 
 bool take_envelope(std::string_view& properties, Envelope& envelope) {
@@ -93,6 +103,8 @@ bool take_envelope(std::string_view& properties, Envelope& envelope) {
   if (*end == '.' && &text.back() - end > 3) std::from_chars(end + 1, end + 4, envelope.micros);
   if (const std::size_t plus = text.find('+'); plus < text.size() - 1)
     std::from_chars(&text[plus + 1], &text.back(), envelope.later_ms);
+  if (const std::size_t tilde = text.find('~'); tilde < text.size() - 1)
+    std::from_chars(&text[tilde + 1], &text.back(), envelope.generation, 16);
   properties = reader.rest();
   return true;
 }

@@ -4,7 +4,7 @@
 // When the publisher's loop copies a message into such a queue, it prepends three user
 // properties: `$sink` ("ID TIME QOS RETAIN"), `$client` and `$user`. A publisher cannot forge them,
 // because its own properties come afterwards. TIME is in milliseconds, and may have three
-// decimals. A `+` and Envelope::later_ms may follow it.
+// decimals. A `+` and Envelope::later_ms may follow it, or a `~` and Envelope::generation in hex.
 //
 // The id is stored with the message, so it stays the same in retries, backups and dead letters. Ids
 // remain unique after a restore or `recover`, because they do not come from a stored counter.
@@ -41,6 +41,7 @@ struct Envelope {
   std::string_view user{};       ///< empty: anonymous
   std::uint16_t micros = 0;      ///< microseconds after `time_ms`, below 1000; see Stamps
   std::uint16_t later_ms = 0;    ///< a target that takes only milliseconds adds this; see Stamps
+  std::uint64_t generation = 0;  ///< auth::Generation; only of a delayed message
 
   std::uint64_t time_us() const { return time_ms * 1000 + micros; }
   void set_time_us(std::uint64_t us) {
@@ -93,7 +94,10 @@ inline constexpr std::size_t kEnvelopeBytes = 97;
 
 void put_envelope(std::string& properties, const Envelope& envelope);
 /// Makes the envelope of this message.
-void put_envelope(std::string& properties, const Stamp& stamp, const mqtt::PublicationInfo& info);
+void put_envelope(std::string& properties, const Stamp& stamp, const mqtt::PublicationInfo& info,
+                  std::uint64_t generation = 0);
+/// The Append::Head::author of a delayed message, with auth::number_of() its generation.
+std::uint64_t author_of(std::string_view user, std::uint64_t number);
 /// Removes the envelope from the head of `properties`. If there is none, returns false and changes
 /// nothing.
 bool take_envelope(std::string_view& properties, Envelope& envelope);

@@ -200,8 +200,8 @@ void MqttNode::carry_out(Loop& loop) {
           });
         });
   }
-  if (!ready.renewed_users.empty()) {
-    call_store(StoreKind::dist, [changes = ready.renewed_users](stores::Service& dist) {
+  if (!ready.other_records.empty()) {
+    call_store(StoreKind::dist, [changes = ready.other_records](stores::Service& dist) {
       dist.record_writer()->write(changes, [](const Status&) {});
     });
   }

@@ -104,11 +104,33 @@ Object object_in(std::string_view key, std::string_view record, const Accounts& 
   }
 }
 
+/// Adds what a change of a record of owners does to the things that are held.
+void plan_owners(const records::Change& change, const records::Table& table, Differences& plan) {
+  const std::string name = change.key.substr(auth::owners_key("").size());
+  if (name.empty()) return;
+  records::Table changed;
+  changed.set(change.key, change.value);
+  const auth::Owners before = auth::owners_of(table, name), after = auth::owners_of(changed, name);
+  const auto held = std::ranges::find(before.periods, auth::Owners::Standing::held,
+                                      &auth::Owners::Period::standing);
+  const bool is_decided = held != before.periods.end() && !after.holds();
+  if (!is_decided && before.retired.size() <= after.retired.size()) return;
+  const bool ends = is_decided && after.standing(auth::with_source(held->end - 1, {}), {}) ==
+                                      auth::Owners::Standing::ended;
+  const auth::Owner owner = auth::Owner::of_name(name);
+  plan.differences.push_back(
+      {"user", std::string(owner.tenant), std::string(owner.user), ends ? "disown" : "adopt"});
+  if (ends) plan.differences.back().loss = "erases the sessions and messages that it has left";
+  plan.needs_yes |= ends;
+}
+
 }  // namespace
 
 Differences plan_of(const records::Changes& changes, const Accounts& accounts) {
   Differences plan;
   for (const records::Change& change : changes) {
+    if (change.key.starts_with(auth::owners_key("")))
+      plan_owners(change, *accounts.users.records(), plan);
     const std::string_view old = accounts.users.records()->find(change.key);
     Difference effect;
     const Object before = object_in(change.key, old, accounts, effect);

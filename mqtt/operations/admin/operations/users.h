@@ -203,6 +203,47 @@ struct DeleteUser : Deletion {
                                        .handler = {Handler::records}};
 };
 
+/// Names users that have left the files or the database.
+struct LeftUsers {
+  using Answer = Done;
+
+  std::string name{};
+  bool prefix = false;
+
+  Parameters parameters() {
+    return {{"name", as_string(&name), "name", "login name, such as bob or shop/bob", kRequired},
+            {"prefix", &prefix, "--prefix", "all names that begin so, such as default/"}};
+  }
+};
+
+struct AdoptUser : LeftUsers {
+  static constexpr OperationInfo kInfo{
+      .name = "user-adopt",
+      .help = "give what a user has left to whoever has its name",
+      .details = "That is its sessions, wills and delayed messages.",
+      .role = config::Role::operate,
+      .confinement = Confinement::by_login,
+      .handler = {Handler::records}};
+
+  bool keys = false;
+
+  Parameters parameters() {
+    Parameters all = LeftUsers::parameters();
+    all.push_back({"keys", &keys, "--keys", "also admit the pre-shared keys of deleted users"});
+    return all;
+  }
+};
+
+struct DisownUser : LeftUsers {
+  static constexpr OperationInfo kInfo{
+      .name = "user-disown",
+      .help = "erase what a user has left, and keep its name in use",
+      .details = "That is its sessions, wills and delayed messages.",
+      .role = config::Role::operate,
+      .confinement = Confinement::by_login,
+      .handler = {Handler::records}};
+};
+
 struct ImportUsers : KeepOld {
   using Answer = Saved;
   static constexpr OperationInfo kInfo{
@@ -490,9 +531,9 @@ struct Ban : Unban {
 };
 
 inline constexpr Task<ListDenials, ExplainPermission, TestLogin, ListUsers, AddUser, ChangeUser,
-                      DisableUser, EnableUser, DeleteUser, ImportUsers, ListRoles, SetRole,
-                      DeleteRole, ListTokens, AddToken, ChangeToken, DeleteToken, ListBans, Ban,
-                      Unban, FindUsersInUse>
+                      DisableUser, EnableUser, DeleteUser, AdoptUser, DisownUser, ImportUsers,
+                      ListRoles, SetRole, DeleteRole, ListTokens, AddToken, ChangeToken,
+                      DeleteToken, ListBans, Ban, Unban, FindUsersInUse>
     kUsersTask{"Users and access"};
 
 }  // namespace skald::admin

@@ -338,7 +338,7 @@ BOOST_AUTO_TEST_CASE(tokens_in_a_directory) {
   const IdentityRef bob = verdict_on(directory.tokens(), *connect.password).identity;
   BOOST_TEST(!directory.is_stale(*bob, false));
   BOOST_TEST((*Directory::make({}))->is_stale(*bob, true));
-  BOOST_TEST(directory.knows("default", "bob"));
+  BOOST_TEST(directory.resolve("default", "bob").exists());
 }
 
 bool may(const std::string& acl, Action action, std::string_view topic,
