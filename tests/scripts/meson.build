@@ -22,3 +22,8 @@ test('random edits', python, env: python_env, suite: 'scripts',
   args: [edits, script_runner, '1', '3'], timeout: 120)
 test('more random edits', python, env: python_env, suite: ['scripts', 'slow'],
   args: [edits, script_runner, '4', '40'], timeout: 600)
+owners = files('access/owners_test.py')
+test('random owners', python, env: python_env, suite: 'scripts',
+  args: [owners, script_runner, '1', '5'], timeout: 120)
+test('more random owners', python, env: python_env, suite: ['scripts', 'slow'],
+  args: [owners, script_runner, '6', '60'], timeout: 600)

@@ -8,11 +8,11 @@ COMPLETIONS = {
     "skald node --res": ["--restore"],
     "skald ctl --data ''": [],
     "skald ctl --data user lev": ["level"],
-    "skald ctl --json user dis": ["disable"],
+    "skald ctl --json user disa": ["disable"],
     "skald ctl user add bob --ask": ["--ask-password"],
     "skald ctl status --j": ["--json"],
     "skald ctl limit --res": ["--reset"],
-    "skald console user dis": ["disable"],
+    "skald console user disa": ["disable"],
     "skald bench --keep": ["--keep-alive"],
 }
 

@@ -36,6 +36,7 @@ CONFINED = {
     "ban": {"kind": "user", "name": "bob"}, "unban": {"kind": "user", "name": "banned"},
     "user-add": {"name": "new"}, "user-change": {"name": "bob", "client_id": "x"},
     "user-disable": {"name": "bob"}, "user-enable": {"name": "locked"},
+    "user-adopt": {"name": "bob"}, "user-disown": {"name": "b", "prefix": True},
     "user-import": {"lines": "imported", "generate": True}, "user-delete": {"name": "bob"},
     "erase": {"clients": ["away"], "filters": ["#"]},
 }

@@ -68,6 +68,8 @@ def manage(api):
     api.refused("sink", name="none")
     api.refused("sink_backfill", name="none", since="1h")
     api.command("unban", kind="client", name="a")
+    for verb in ("adopt", "disown"):
+        api.command(f"user_{verb}", name="shop/bob")
     for noun, name in (("user", "shop/bob"), ("tenant", "shop")):
         for verb in ("disable", "enable", "delete"):
             api.command(f"{noun}_{verb}", name=name)

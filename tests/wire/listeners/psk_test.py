@@ -68,6 +68,20 @@ def test_the_identity_is_the_user_or_the_client_logs_in():
         meter.expect_end(0x98)
 
 
+@OWN
+def test_the_key_of_a_deleted_user_does_not_admit_the_next():
+    with Keyed(AS_USER) as node:
+        ctl(node.data, "user", "add", "meter", "--yes")
+        meter = node.device()
+        ctl(node.data, "user", "delete", "meter", "--yes")
+        meter.expect_end(NOT_AUTHORIZED)
+        ctl(node.data, "user", "add", "meter", "--yes")
+        equal(node.handshake().ask(connect("")).reason, NOT_AUTHORIZED)
+        node.write_keys(f"meter:00{HEX}\n")
+        ctl(node.data, "reload")
+        node.device(key="00" + HEX)
+
+
 def pump(source, target):
     with contextlib.suppress(OSError):
         while data := source.recv(4096):
