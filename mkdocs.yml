@@ -114,6 +114,7 @@ nav:
           - internals/bounds.md
       - MQTT:
           - internals/sessions.md
+          - internals/owners.md
           - internals/publish.md
           - internals/delivery.md
           - internals/inboxes.md
