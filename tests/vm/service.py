@@ -16,6 +16,8 @@ port = 1883
 [mqtt]
 allow_anonymous = true
 max_queued_bytes = 1073741824
+[auth]
+default_role = "all"
 [admin]
 bind = "0.0.0.0"
 port = 9883

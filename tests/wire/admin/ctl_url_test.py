@@ -12,7 +12,7 @@ def test_the_output_is_that_of_the_socket():
         reader = site.node.subscriber("a")
         remote(site, "operate", "publish", "a", b"%41&+=\xff", "--user-property", "k=v&")
         equal(reader.next().payload, b"%41&+=\xff")
-        remote(site, "operate", "role", "set", "meter", "allow publish +/%u", "deny all #")
+        remote(site, "operate", "role", "set", "meter", "allow publish +/%u", "deny all #", "--yes")
         remote(site, "operate", "declare", "jobs", "jobs/#")
         for words in (["roles"], ["--json", "roles"], ["listeners"]):
             equal(remote(site, "read", *words), site.ctl(*words))

@@ -43,9 +43,9 @@ def test_the_log_tells_of_full_queues():
 
 @OWN
 def test_the_log_tells_what_is_wrong_with_a_subscription():
-    with Lasting(table() + user("whole") +
+    with Lasting(table() + user("all") +
                  user("part", rules="subscribe = ['jobs/#']\nreceive = ['jobs/a']")) as broker:
-        subscribe_all(broker.user("whole"), "$queue/none", "$queue/jobs/jobs/a",
+        subscribe_all(broker.user("all"), "$queue/none", "$queue/jobs/jobs/a",
                       "$share/jobs/jobs/+", codes=[BAD_FILTER, BAD_FILTER, 0])
         subscribe_all(broker.user("part"), "$queue/jobs", codes=[NOT_AUTHORIZED])
         for words in ("no queue of this name", "another filter", "receive its whole filter",

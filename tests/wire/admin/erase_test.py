@@ -209,7 +209,7 @@ def operations_with(site, marks):
 @slow
 @OWN
 def test_no_answer_of_any_operation_has_a_marker():
-    with Site(1, SET_UP) as site:
+    with Site(1, SET_UP, env={"auth.default_role": "all"}) as site:
         data, gone, stays = site.data(0), Markers(), Markers()
         app = {"user_name": "app", "password": add(data, "app"), "clean": False}
         leave(site.node.subscriber(("dev/+/data", 1), name="backend", version=4, **app))

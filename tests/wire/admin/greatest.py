@@ -23,7 +23,8 @@ OF_THE_OPERATOR = ("[[sink]]\nname = 'out'\ntype = 'http'\nfilter = 'out'\n"
                    "url = 'http://127.0.0.1:1/'\n"
                    "[[bridge]]\nname = 'far'\naddresses = ['127.0.0.1:1']\ntopics = ['a out']\n"
                    "paused = true\n"
-                   "[[role]]\nname = 'kept'\nrules = ['allow all a']\n")
+                   "[[role]]\nname = 'kept'\nrules = ['allow all a']\n"
+                   "[auth]\ndefault_role = 'all'\n")
 # With these an operation searches all that the tenant has, but leaves it for the next request.
 SPARING = {
     "clear": {"filter": "+/nothing"}, "end-sessions": {"prefix": "nobody"},

@@ -100,7 +100,7 @@ def differences(site, tokens, requests):
 @OWN
 def test_every_answer_equals_that_of_a_tenant_with_a_fresh_name():
     for count, options in ((1, ()), (1, ("--forget",)), (3, ())):
-        with Site(count, "sys_interval_s = 1\n") as site:
+        with Site(count, 'sys_interval_s = 1\n[auth]\ndefault_role = "all"\n') as site:
             old = use_everything(site, USED)
             delete(site, USED, *options)
             for tenant in TENANTS:

@@ -39,8 +39,10 @@ def test_no_operation_invents_a_tenant():
                 broker.call(method, name, broker.token, tenant="invented", **parameters)
         stream = Stream(broker, "#", tenant="home")
         equal(stream.status, 200)
-        until(lambda: b'tenant="home"' in broker.raw("GET", "/metrics")[2], "newer metrics")
-        check(b"invented" not in broker.raw("GET", "/metrics")[2], "the name is in the metrics")
+        until(lambda: b'tenant="home"' in broker.raw("GET", "/metrics", broker.token)[2],
+              "newer metrics")
+        check(b"invented" not in broker.raw("GET", "/metrics", broker.token)[2],
+              "the name is in the metrics")
         stream.close()
 
 

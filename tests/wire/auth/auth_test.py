@@ -113,15 +113,14 @@ def test_names_do_not_widen_permissions():
 
 @OWN
 def test_a_reload_takes_rights_away_at_once():
-    wide = 'default_role = "all"\n'
-    with Guarded(wide + user("bob", rules=RULES) + user("all") + user("gone")) as broker:
+    with Guarded(user("bob", rules=RULES) + user("all") + user("gone")) as broker:
         bob = broker.user("bob", "bob", will=("home/will", b"w", 0, False, b""))
         subscribes(bob, "home/#", 0)
         everything = broker.user("all", "all")
         subscribes(everything, "#", 0)
         gone = broker.user("gone", "gone")
         narrow = 'publish = ["news/#"]\nsubscribe = ["news/#"]\n'
-        broker.reload(wide + user("bob", rules=narrow) + user("all"))
+        broker.reload(user("bob", rules=narrow) + user("all"))
         gone.expect_end(NOT_AUTHORIZED)
         broker.refused(BAD_PASSWORD, "gone")
         sends(bob, "home/x", NOT_AUTHORIZED)
@@ -133,7 +132,7 @@ def test_a_reload_takes_rights_away_at_once():
         bob.reset()  # its will may not go out any more
         until(lambda: broker.logged("Client bob .* disconnected"), "the end of bob")
         quiet(everything)
-        broker.reload(wide + user("bob", "changed") + user("all"))
+        broker.reload(user("bob", "changed") + user("all"))
         broker.refused(BAD_PASSWORD, "bob", "sesame")
         quiet(broker.login("bob", "changed"))
 

@@ -26,6 +26,9 @@ class Fleet(Cluster):
         until(lambda: len(self.node.ports) == 2, "both listeners")
 
     def set_auth(self, text):
+        """Unless `text` says otherwise, users without a role may do everything."""
+        if "default_role" not in text:
+            text = f'default_role = "all"\n{text}'
         for config, node in zip(self.configs, self.nodes):
             config.write(seeds=self.seeds if len(self.nodes) > 1 else None,
                          preamble=f"{self.preamble}{text}\n")

@@ -43,6 +43,8 @@ class Guarded(Configured):
         head = "[[listener]]\nport = 0\n" + self.listener
         keys = {"passwords": "password_file", "acl": "acl_file"}
         limits = "" if "max_failures" in config else "max_failures_address = 0\n"
+        if 'name = "all"' in config and "acl" not in files:  # this user has no rules, by custom
+            limits += 'default_role = "all"\n'
         section = "" if "[auth]" in config else "[auth]\n" + limits
         for name, text in files.items():
             write_file(self.path(name), text)
