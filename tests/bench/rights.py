@@ -230,8 +230,9 @@ def leavers(options) -> Figures:
                 memory[source].append(node.status("RssAnon"))
     for source, (start, first, second) in memory.items():
         left = (second - first) / count
-        yield (f"{source}: {start / 1e6:.1f} MB, {first / 1e6:.1f} after {count:,} users, and "
-               f"{left:.0f} B for each of the next (must {LEFT_BYTES_MAX})", left <= LEFT_BYTES_MAX)
+        text = (f"{source}: {start / 1e6:.1f} MB, {first / 1e6:.1f} after {count:,} users, and "
+                f"{left:.0f} B for each of the next (must {LEFT_BYTES_MAX})")
+        yield text, left <= LEFT_BYTES_MAX
 
 
 SCENES = {

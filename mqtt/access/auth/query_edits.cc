@@ -12,7 +12,8 @@ namespace {
 using config::Query;
 
 bool is_of_sql_name(unsigned char c) {
-  return std::isalnum(c) != 0 || c >= 0x80 || std::string_view("_.\"`").contains(c);
+  return std::isalnum(c) != 0 || c >= 0x80 ||
+         std::string_view("_.\"`").contains(static_cast<char>(c));
 }
 
 /// Removes a qualified name, a number, a text, a comment or a sign, and the blanks after it.

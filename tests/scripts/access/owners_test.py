@@ -50,8 +50,8 @@ class History:
         self.draw = random.Random(seed)
         self.nodes = self.draw.choice([["n1"], ["n1", "n2", "n3"]])
         # Without those two, nodes judge the rights of absent clients by themselves.
-        self.sources = ["passwords", "table", "stored"] + self.draw.sample(
-            ["keys", "row"], self.draw.randrange(3))
+        others = self.draw.sample(["keys", "row"], self.draw.randrange(3))
+        self.sources = ["passwords", "table", "stored", *others]
         self.people, self.lines, self.count = {}, [], 0
         self.counts = collections.Counter()
         self.say(*with_input("sql", ["CREATE TABLE users (username, password)"]))
@@ -208,7 +208,7 @@ def faults_in(text, staying, counts):
     """`staying`: the tags of the people who still have their names."""
     gone, got, may_be_refused = set(), set(), False
     promised = set(re.findall(r"--will-payload (p\d+-now\d+)", text))
-    for command, output in re.findall(r"^(\S.*)\n((?:(?:    |>).*\n)*)", text, re.M):
+    for command, output in re.findall(r"^(\S.*)\n((?:(?:    |>).*\n)*)", text, re.MULTILINE):
         words = command.split()
         if words[:2] == ["#", "gone"]:
             gone.add(words[2])
