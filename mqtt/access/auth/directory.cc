@@ -229,7 +229,9 @@ User Directory::resolve(std::string_view tenant, std::string_view name) const {
   } else if (name == kUnrestrictedUser) {
     if (!unrestricted_) user.state = User::shut_out;
   } else if (const auto found = find_user(*records_, tenant, name); found && found->is_deleted()) {
-    user.state = User::deleted;
+    // A file may have had the name since.
+    const Owners owners = owners_of(*records_, std::string(tenant).append("/").append(name));
+    user.state = owners.lister() != 0 || owners.holds() ? User::withdrawn : User::deleted;
   } else if (is_withdrawn(tenant, name, found.has_value())) {
     user.state = User::withdrawn;
   } else if (found) {

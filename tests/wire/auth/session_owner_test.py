@@ -273,14 +273,14 @@ def test_a_publish_that_is_refused_when_it_comes_again():
 
 @OWN
 def test_a_user_that_is_there_no_longer():
-    """Its connections end, it does not come back, its session gets nothing meanwhile that it could
-    read later with other rights than its new ones."""
+    """Its connections end, it does not come back, and it reads what its session has got meanwhile
+    only by its new rights."""
     with Lasting(wide() + user("gone")) as broker:
         gone = broker.resumes("gone", "gone", 0)
         subscribe_all(gone, ("home/#", 1), codes=[1])
         broker.reload(wide())
         gone.expect_end(NOT_AUTHORIZED)
-        sends(broker.user("all", "writer"), "home/secret", 0x10, b"secret")
+        sends(broker.user("all", "writer"), "home/secret", 0, b"secret")
         broker.kill()
         broker.refused(0x86, "gone", client="gone")
         broker.reload(wide() + user("gone", rules='subscribe = ["news/#"]\n'))

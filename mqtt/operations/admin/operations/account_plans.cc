@@ -128,8 +128,12 @@ void plan_owners(const records::Change& change, const records::Table& table, Dif
 
 Differences plan_of(const records::Changes& changes, const Accounts& accounts) {
   Differences plan;
+  // A deletion says by itself that it ends an owner.
+  const bool changes_user = std::ranges::any_of(changes, [](const records::Change& one) {
+    return one.key.starts_with(records::key_of(records::Kind::user));
+  });
   for (const records::Change& change : changes) {
-    if (change.key.starts_with(auth::owners_key("")))
+    if (!changes_user && change.key.starts_with(auth::owners_key("")))
       plan_owners(change, *accounts.users.records(), plan);
     const std::string_view old = accounts.users.records()->find(change.key);
     Difference effect;
