@@ -266,7 +266,7 @@ constexpr KindInfo kKinds[] = {
    "The name has left the files or the database, and is back with another credential or from "
    "another source. Its old client ids are refused, and its wills and delayed messages wait.",
    "`skald ctl clients --user NAME` lists its sessions.",
-   "If it is the same user, run `skald ctl user adopt NAME`, and otherwise `user disown NAME`."},
+   "If it is the same user, run `skald ctl user adopt TENANT/NAME`, and otherwise `user disown`."},
   {Kind::logins_refused, "logins_refused", Severity::warning, events(10),
    "the reason",
    "Clients cannot connect, or a stranger is guessing passwords.",

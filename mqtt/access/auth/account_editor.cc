@@ -327,6 +327,9 @@ Result<std::size_t> AccountEditor::decide_owners(const OwnerDecision& decision) 
     count += store_owners(table_, name, owners, changes_);
     return count < kDecidedMax;
   });
+  if (count == 0 && decision.standing == Owners::Standing::ended && !decision.is_prefix &&
+      !owners_of(table_, prefix).listings.empty())
+    return about("user", decision.name, "has not left: a node's files or the database have it");
   return count;
 }
 

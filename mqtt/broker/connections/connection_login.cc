@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "config/base/release.h"
+#include "config/problems/kinds.h"
 #include "mqtt/access/auth/bans.h"
 #include "mqtt/access/auth/scram.h"
 #include "mqtt/broker/connections/connection.h"
@@ -162,6 +163,9 @@ void Connection::on_verdict(const auth::ConnectVerdict& verdict) {
     return refuse(codec::ReasonCode::server_unavailable, End::server_busy,
                   "the end of the user's old credential is not stored yet");
   const std::optional<auth::Generation> admitted = loop().owners.admit(*identity());
+  if (!admitted && tried_again)
+    loop().workspace.symptoms.add(problem::Kind::owner_changed, identity()->tenant,
+                                  identity()->user, auth::kOwnerChanged);
   if (!admitted)
     return refuse(codec::ReasonCode::server_unavailable, End::server_busy,
                   "the name has another owner in the cluster's records");
@@ -240,6 +244,8 @@ void Connection::on_refreshed(const auth::ConnectVerdict& verdict) {
   if (codec::is_error(verdict.reason))
     return close(verdict.reason, End::not_authorized, verdict.why);
   connections().wheel().add(*this, loop().now_ms);
+  // It may have connected below level 5.
+  if (will || persistent) loop().owners.note_possession(*identity());
   if (!has_new_rules) return;
   loop().rights.take(*this);
   host_.review(*this);

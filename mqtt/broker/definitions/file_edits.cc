@@ -207,8 +207,13 @@ bool FileEdits::has_listed_owners(bool forgets) {
   // A node without a cluster only replaces the record of a backup.
   if (!loop_.node.is_alone() || users.has_outside_rights())
     users.list_rights(loop_.node.epoch.node, is_former, changes);
-  if (owners_.step(users, loop_.node.epoch.node, is_former, changes) && changes.empty())
-    return true;
+  // A node that is down must not keep a name that a reload removes here. It lists its own again.
+  const auto is_away = [&](NodeId node) {
+    if (!node) return loop_.node.is_alone();  // the database, which other nodes may have
+    return is_former(node) ||
+           (is_new_ && loop_.node.shared.silent_us(node) > timing::kServeLeaseUs);
+  };
+  if (owners_.step(users, loop_.node.epoch.node, is_away, changes) && changes.empty()) return true;
   waits_ = true;
   is_storing_ = !changes.empty();
   is_due_ = !is_storing_;

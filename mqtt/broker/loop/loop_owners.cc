@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "config/keys.h"
 #include "mqtt/access/auth/lookup_verdict.h"
 #include "mqtt/access/auth/owner_listing.h"
 
@@ -65,6 +66,14 @@ std::optional<auth::Generation> LoopOwners::admit(const auth::Identity& who) {
   if (const auto noted = noted_.find(name); noted != noted_.end()) owners.follow(noted->second.row);
   if (owners.periods != stored || (has_row && note(name, row_of(*who.lookup), false)))
     return std::nullopt;
+  // An imported session may be that of a row.
+  if (who.is_own() && users().has_database_logins() && owners.row.proof == 0 &&
+      source_of_rows(*users().database()) == auth::Source::row) {
+    auth::Lookup lookup = lookup_of(auth::Owner::of_name(name), {});
+    lookup.reads_rights = false;
+    loop_.authority.read(
+        lookup, [this, name, lookup](const auto& found) { note(name, lookup, found, true); });
+  }
   // An old file may still admit the earlier owner of a name that somebody else has now.
   const auth::Source source =
       has_row ? source_of_rows(*who.lookup->database) : users().source_of(who);
@@ -87,6 +96,11 @@ bool LoopOwners::note(const std::string& name, const auth::Row& row, bool create
   if (!creates && owners.periods.empty() && owners.listings.empty() && !noted_.contains(name))
     return false;
   const std::vector<auth::Owners::Period> stored = owners.periods;
+  if (row.is_id && owners.row.is_id && row.proof != owners.row.proof && !noted_.contains(name))
+    loop_.ready.notices.push_back(
+        {Notice::Level::warning,
+         "the user " + config::quoted(name.substr(0, name.find('\0'))) +
+             " has another owner_id, so its sessions, wills and delayed messages end"});
   owners.follow(row);
   const bool changes_owner = owners.periods != stored;
   if (records::Changes changes; !auth::store_owners(table(), name, owners, changes)) {
@@ -174,14 +188,16 @@ void LoopOwners::ask(const auth::Owner& owner, Answered done) {
 /// A round begins every `sql_refresh_s`, unless the last one takes longer.
 void LoopOwners::refresh() {
   if (refreshing_ > 0 || (refresh_from_.empty() && loop_.now_ms < round_ms_)) return;
-  if (refresh_from_.empty()) round_ms_ = loop_.now_ms + users().database()->refresh_ms;
+  const std::uint64_t period_ms = users().database()->refresh_ms;
+  if (refresh_from_.empty()) round_ms_ = (loop_.now_ms / period_ms + 1) * period_ms;
   const std::size_t most = std::min<std::uint64_t>(
       (loop_.now_ms - std::exchange(refreshed_ms_, loop_.now_ms)) / kRefreshEveryMs + 1,
       kRefreshedAtOnce);
   std::size_t visits = 0;
   const auto visit = [&](std::string_view name, const auth::Owners& owners) {
     if (refreshing_ == most || ++visits > kRefreshVisits) return false;
-    const std::uint64_t share = mqtt::persistent_epoch({}, name).node.value;
+    // The shares rotate, because a node may lack the database.
+    const std::uint64_t share = mqtt::persistent_epoch({}, name).node.value + round_ms_ / period_ms;
     if (owners.row.proof == 0 || share % loop_.node.shared.nodes() != loop_.node.shared.rank())
       return true;
     auth::Lookup lookup = lookup_of(auth::Owner::of_name(name), owners.row);

@@ -268,8 +268,9 @@ class ErasureSearch {
       return;
     ++answer.hits;
     const auto& replica = static_cast<InboxReplica&>(*store_.replica(range_.descriptor().id));
-    if (!question_.dry_run && replica.waiting_wills().has(number_))
-      command.operations.emplace_back(inbox::OutboxDone{{number_}});
+    if (!replica.waiting_wills().has(number_)) return;
+    ++answer.messages;
+    if (!question_.dry_run) command.operations.emplace_back(inbox::OutboxDone{{number_}});
   }
 
   void search_receipt() {
@@ -331,7 +332,8 @@ class ErasureSearch {
 
   void replace_block(std::uint64_t birth, std::uint64_t blanks, queue::Blank::Block block) {
     auto& all = command.operations;
-    if (all.empty() || std::get<Erase>(all.back()).name != name_)
+    if (const auto* last = all.empty() ? nullptr : std::get_if<Erase>(&all.back());
+        last == nullptr || last->name != name_)
       erase(queue::Blank{birth, blanks});
     if (all.empty()) return;
     cost_bytes_ += kProposedByteCost * block.value.size();

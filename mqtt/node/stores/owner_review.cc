@@ -3,6 +3,7 @@
 #include <absl/container/flat_hash_set.h>
 
 #include <algorithm>
+#include <array>
 #include <ranges>
 #include <utility>
 
@@ -18,6 +19,7 @@ namespace skald::stores {
 namespace {
 
 constexpr std::size_t kVisitsAtOnce = 5000;  // of sessions, or of records
+constexpr std::size_t kNamesAtOnce = 1000;
 constexpr std::size_t kBatchBytes = 32 << 10;
 // The pauses between two rounds.
 constexpr std::uint64_t kAfterNewsUs = 1'000'000;
@@ -28,12 +30,37 @@ bool is_unused(const auth::Directory& users, std::string_view name, const auth::
   return owners.retired.empty() && !auth::is_taken(users, auth::Owner::of_name(name), owners);
 }
 
-/// A group ends with its last member, and its messages may be meant for the next.
-bool is_member(const inbox::Session& session) {
+/// A group ends with its last member, and its messages may be meant for the successor of a stored
+/// user. Others end only if an operator or the database has said that they are not.
+bool keeps_group(const inbox::Session& session) {
+  if (!std::ranges::contains(std::array{auth::Source::unknown, auth::Source::stored},
+                             auth::source_of(session.generation)))
+    return false;
   bool is = false;
   session.inbox->subscriptions.for_each(
       [&is](std::string_view filter, const auto&) { is |= topic::is_shared(filter); });
   return is;
+}
+
+/// A search for this name finds the users that may be rows, and whose sessions are from below level
+/// 5. Nothing else would make their records.
+constexpr const char* kUnrecorded = "/";
+
+bool may_have_row(const auth::Directory& users, const auth::Owner& owner) {
+  return owner.generation == 0 &&
+         users.resolve(owner.tenant, owner.user).state == auth::User::unlisted &&
+         users.records()->find(auth::owners_key(owner.name())).empty();
+}
+
+/// Such a record only makes the nodes ask for the row.
+void record_rows(const records::Table& table, const std::set<std::string>& names,
+                 records::Changes& changes) {
+  for (const std::string& name : names) {
+    const auth::Row row{auth::proof_of(0, auth::Source::row), false,
+                        std::string(auth::Owner::of_name(name).user)};
+    if (table.find(auth::owners_key(name)).empty())
+      auth::store_owners(table, name, {.periods = {{}}, .row = row}, changes);
+  }
 }
 
 /// Calls `visit` with the number of each generation of this user that has delayed messages.
@@ -60,6 +87,7 @@ inbox::SearchAnswer find_owners(const inbox::StateMachine& machine, const range:
   std::set<std::string> owning, held;
   const auto judge = [&](const auth::Owner& owner) {
     const std::string name = owner.name();
+    if (wanted.contains(kUnrecorded) && may_have_row(users, owner)) owning.insert(name);
     if (!wanted.contains(name)) return auth::Absence::known;
     const auth::Absence::Verdict verdict = auth::judge_absent(users, owner).verdict;
     owning.insert(name);
@@ -73,12 +101,12 @@ inbox::SearchAnswer find_owners(const inbox::StateMachine& machine, const range:
     inbox::Name name = inbox::name_of(session.key());
     if (judge({name.tenant, session.user(), name.client_id, session.generation}) ==
             auth::Absence::ended &&
-        session.inbox != nullptr && !is_member(session) &&
+        session.inbox != nullptr && !keeps_group(session) &&
         users.resolve(name.tenant, session.user()).state != auth::User::deleted) {
       ends.emplace_back(inbox::Erase{std::move(name), inbox::Erase::OfSession{session.birth}});
       ++answer.hits;
     }
-    if (++visits == kVisitsAtOnce) answer.next = session.key();
+    if (++visits == kVisitsAtOnce || owning.size() > kNamesAtOnce) answer.next = session.key();
     return !answer.next;
   });
   if (!answer.next) {
@@ -104,15 +132,24 @@ void OwnerReview::step(Service& service, records::Changes& changes) {
   if (!known.files || is_asking_) return;
   const std::uint64_t now_us = service.node().now_us();
   if (!is_under_way_) {
-    const std::string_view news = auth::owners_news(*known.records);
-    if (news.empty() || now_us - ended_us_ < (news != news_ ? kAfterNewsUs : pause_us_)) return;
-    news_ = news;
+    const std::string news = "+" + std::string(auth::owners_news(*known.records));
+    if (!allows(known.records->level, Feature::owners) ||
+        now_us - ended_us_ < (news != news_ ? kAfterNewsUs : pause_us_))
+      return;
+    // That is the first round of this leader, or of the level.
+    if (std::exchange(news_, news).empty() && known.files->has_database_logins() &&
+        !known.files->database()->login.has(config::Query::clientid))
+      batch_.records.emplace(kUnrecorded, "");
     pause_us_ = UINT64_MAX;
     is_under_way_ = true;
   }
   const auth::DirectoryRef users = known.files->with(known.records);
   if (batch_.records.empty()) take_batch(*users);
   if (!batch_.records.empty() && batch_.from) search(service);
+  if (batch_.records.contains(kUnrecorded) && !batch_.owning.empty()) {
+    record_rows(*known.records, std::exchange(batch_.owning, {}), changes);
+    news_.clear();  // until a search finds none, because a write may fail
+  }
   if (!batch_.records.empty() && batch_.from) return;
   settle(*users, changes);
   if (!from_.empty()) return;
@@ -157,10 +194,15 @@ void OwnerReview::settle(const auth::Directory& users, records::Changes& changes
   for (const auto& [name, searched] : batch.records) {
     auth::Owners owners = auth::owners_of(table, name);
     const bool is_held = batch.held.contains(name);
-    const bool is_contested = is_held && auth::is_taken(users, auth::Owner::of_name(name), owners);
+    const bool is_taken = auth::is_taken(users, auth::Owner::of_name(name), owners);
+    const bool is_contested = is_held && is_taken;
     if (is_contested && contested_.size() < problem::kAffectedMax) contested_.insert(name);
-    bool has_found = is_contested || batch.ends_sessions;
-    if (!is_held && !batch.ends_sessions && table.find(auth::owners_key(name)) == searched) {
+    bool has_found = is_contested || batch.ends_sessions || name == kUnrecorded;
+    if (!has_found && !is_held && is_taken) {
+      // An earlier owner that has left nothing may log in beside the present one.
+      for (auth::Owners::Period& one : owners.periods) one.proofs.clear();
+    }
+    if (!has_found && !is_held && table.find(auth::owners_key(name)) == searched) {
       const bool goes = std::exchange(owners.is_settled, true) && !batch.owning.contains(name) &&
                         is_unused(users, name, owners);
       has_found = auth::store_owners(table, name, goes ? auth::Owners{} : owners, changes);

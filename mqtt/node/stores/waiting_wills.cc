@@ -16,14 +16,15 @@ std::optional<NodeId> WaitingWills::route(const inbox::PublishWill& will,
   const auth::Absence absence = auth::judge_absent(
       users, {will.name.tenant, will.user, will.name.client_id, will.generation});
   waiting_.erase(will.intent);
-  if (!absence.waits()) return NodeId{};
+  const bool is_old = will.publication->info().stamp_ms + kWaitMaxMs < now_ms;
+  if (!absence.waits() && !(is_old && users.database())) return NodeId{};
   const bool is_sent = absence.lister && absence.lister != self;
   // Each connect of the client id would wait for this will.
   const inbox::Session* const next = machine.session(will.name);
   const bool is_obsolete =
-      absence.verdict == auth::Absence::contested && next != nullptr && next->birth > will.intent;
-  if (is_obsolete || will.publication->info().stamp_ms + kWaitMaxMs < now_ms ||
-      (!is_sent && waiting_.size() >= kWaitingMax)) {
+      !is_sent && next != nullptr && next->birth > will.intent &&
+      (absence.verdict == auth::Absence::contested || next->user() != will.user);
+  if (is_obsolete || is_old || (!is_sent && waiting_.size() >= kWaitingMax)) {
     dropped.push_back(will.intent);
     return std::nullopt;
   }

@@ -153,7 +153,8 @@ def test_a_rule_publishes_under_aws_and_a_star_is_warned_of():
         reader = node.subscriber("$aws/#")
         ctl(node.data, "publish", "in", "up")
         equal(reader.next().payload, b"up")
-        check("no wildcard" in ctl(node.data, "role", "set", "r", "allow all a/*"), "a warning")
+        check("no wildcard" in ctl(node.data, "role", "set", "r", "allow all a/*", "--yes"),
+              "a warning")
 
 
 @OWN

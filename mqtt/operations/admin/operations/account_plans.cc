@@ -2,6 +2,7 @@
 #include <absl/strings/str_join.h>
 
 #include "config/base/text.h"
+#include "mqtt/access/auth/absence.h"
 #include "mqtt/access/auth/account_editor.h"
 #include "mqtt/access/auth/bans.h"
 #include "mqtt/operations/admin/operations/accounts.h"
@@ -105,7 +106,8 @@ Object object_in(std::string_view key, std::string_view record, const Accounts& 
 }
 
 /// Adds what a change of a record of owners does to the things that are held.
-void plan_owners(const records::Change& change, const records::Table& table, Differences& plan) {
+void plan_owners(const records::Change& change, const auth::Directory& users, Differences& plan) {
+  const records::Table& table = *users.records();
   const std::string name = change.key.substr(auth::owners_key("").size());
   if (name.empty()) return;
   records::Table changed;
@@ -121,6 +123,8 @@ void plan_owners(const records::Change& change, const records::Table& table, Dif
   plan.differences.push_back(
       {"user", std::string(owner.tenant), std::string(owner.user), ends ? "disown" : "adopt"});
   if (ends) plan.differences.back().loss = "erases the sessions and messages that it has left";
+  if (!ends && auth::is_taken(users, owner, before))
+    plan.differences.back().loss = "gives what it has left to the present user of the name";
   plan.needs_yes |= ends;
 }
 
@@ -134,7 +138,7 @@ Differences plan_of(const records::Changes& changes, const Accounts& accounts) {
   });
   for (const records::Change& change : changes) {
     if (!changes_user && change.key.starts_with(auth::owners_key("")))
-      plan_owners(change, *accounts.users.records(), plan);
+      plan_owners(change, accounts.users, plan);
     const std::string_view old = accounts.users.records()->find(change.key);
     Difference effect;
     const Object before = object_in(change.key, old, accounts, effect);
@@ -158,6 +162,11 @@ Differences plan_of(const records::Changes& changes, const Accounts& accounts) {
     }
     if (differs) plan.differences.push_back(std::move(effect));
   }
+  // Among many names, the operator may overlook one that somebody else has now.
+  plan.needs_yes |= plan.differences.size() > 1 &&
+                    std::ranges::any_of(plan.differences, [](const Difference& one) {
+                      return one.action == "adopt" && !one.loss.empty();
+                    });
   return plan;
 }
 
