@@ -16,7 +16,7 @@ class Unequal(Site):
     """The first node has the least memory. Operators ask the last."""
 
     def __init__(self, count):
-        super().__init__(count, user("big/u") + user("small/u"))
+        super().__init__(count, "public_metrics = true\n" + user("big/u") + user("small/u"))
 
     def start(self, index):
         return super().start(index, env={"node.queue_memory_bytes": BUDGET << index})

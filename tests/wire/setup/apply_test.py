@@ -170,6 +170,7 @@ def test_a_role_is_not_deleted_if_a_user_gets_it_during_the_trial():
     """The trial waits for a node that stands still. That does not lead the records."""
     with SetUpSite(3) as site, concurrent.futures.ThreadPoolExecutor() as pool:
         site.ctl("role", "set", "spare", "allow all #")
+        site.add("user", "first")  # only the first user has a trial of its own
         status = site.ask("status")
         leaders = {one["leader"] for one in status["ranges"] if one["store"] == "dist"}
         name = next(one["name"] for one in status["nodes"] if one["id"] not in leaders)
