@@ -121,7 +121,8 @@ def test_it_is_closed_until_the_set_up_is_applied():
             equal(client.ask(publish("a", b"", qos=1, packet_id=1)).reason, NOT_AUTHORIZED)
         one.apply()
         acked(one.device(8883)[1], "devices/meter/power", b"1")
-        ctl(one.data(1), "user", "add", "ann", "--roles", "device", "--ask-password", stdin="pw\n")
+        ctl(one.data(1), "user", "add", "ann", "--roles", "device", "--ask-password", "--yes",
+            stdin="pw\n")
         for client in doors():
             equal(client.ask(connect("ann", user_name="ann", password="pw")).reason, 0)
             acked(client, "devices/ann/power", b"1")

@@ -5,6 +5,7 @@ from tests.wire.auth.guarded import user
 from tests.wire.harness import OWN, main
 from tests.wire.messages import leave
 from tests.wire.tenants.helpers import Lasting
+from tools.testbed import ctl
 
 
 @OWN
@@ -25,6 +26,8 @@ def test_sessions_of_users_that_are_gone():
         broker.refused(0x87, "bob", client="kitchen", clean=False)
         leave(broker.resumes("bob", "anonymous", 0))
         broker.reload(user("bob"))
+        broker.refused(0x87, "bob", client="kitchen", clean=False)  # the file may be broken
+        ctl(broker.data, "user", "disown", "old", "--yes")
         leave(broker.resumes("bob", "kitchen", 0))
         broker.resumes("bob", "kitchen", 1)
 
