@@ -11,6 +11,10 @@ void print_section(const Loaded& loaded, std::string_view section, std::size_t l
   for (const Key& key : keys()) {
     if (key.section != section) continue;
     const auto origin = loaded.origins.find(path_of(section, key.name, listener));
+    // No value means the same as leaving these two unset.
+    if (origin == loaded.origins.end() && section == "admin" &&
+        (key.name == "public_metrics" || key.name == "trusted_network"))
+      out.append("# ");
     out.append(key.name).append(" = ").append(value_text(key, loaded.options, listener));
     out.append("  # ").append(origin == loaded.origins.end() ? "default" : origin->second);
     out.append("\n");
