@@ -321,6 +321,10 @@ Result<std::size_t> AccountEditor::decide_owners(const OwnerDecision& decision) 
   scan_owners(table_, prefix, {}, [&](std::string_view name, Owners& owners) {
     if (!decision.is_prefix && name.size() > prefix.size() && name[prefix.size()] != '\0')
       return false;
+    // The name may move to the database, where only its next login would find it.
+    if (owners.holds() && decision.standing == Owners::Standing::own && owners.row.proof == 0 &&
+        users_.has_database_logins() && !users_.database()->login.has(config::Query::clientid))
+      owners.row = {proof_of(0, Source::row), false, std::string(Owner::of_name(name).user)};
     if (owners.holds()) owners.decide(decision.standing);
     if (decision.admits_keys && !std::exchange(owners.retired, {}).empty())
       owners.end_period(Owners::Standing::own);  // as news for the nodes that have the keys

@@ -147,7 +147,14 @@ void LoopOwners::store() {
 
 bool LoopOwners::is_in_database(const auth::Owner& owner) const {
   const auth::Source source = auth::source_of(owner.generation);
-  if (auth::is_row(source)) return users().has_database_logins();
+  if (auth::is_row(source)) {
+    // Another source may have adopted it.
+    const auth::Owners owners = auth::owners_of(table(), owner.name());
+    return users().has_database_logins() &&
+           (owners.periods.empty() || !auth::is_taken(users(), owner, owners) ||
+            std::ranges::contains(owners.listings, auth::Owners::kDatabase,
+                                  &auth::Owners::Listing::node));
+  }
   // A token or service may have brought rules that replace the rows.
   return source != auth::Source::unknown && source < auth::Source::token &&
          users().lacks_rows(auth::stored_identity(owner.tenant, owner.user));

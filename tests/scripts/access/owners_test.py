@@ -171,7 +171,8 @@ class History:
         self.send(person)
         person.source = self.draw.choice(self.sources)
         self.put(person)
-        self.say(f"ctl user adopt {person.name}")
+        # A row that comes and goes between two refreshes cannot be observed.
+        self.say(f"ctl user adopt {person.name}", f"advance {REFRESH_S + 1}s")
 
     def break_and_restore(self, person):
         if person.source == "stored":
