@@ -323,9 +323,9 @@ void OwnOperations::use_records(Question question, const Requester& by) {
     if (const Status room = reserve_records(question, changes, advised); !room)
       return by.reply(Refused{room.error().message});
     const auto commit = [this, question, changes, done, tenant = by.tenant,
-                         revision = records::revision_of(*node_.records())](Reply reply) mutable {
+                         version = records::version_of(*node_.records())](Reply reply) mutable {
       // The trial takes time, in which a user may have got the role that this deletes.
-      if (revision != records::revision_of(*node_.records())) {
+      if (version != records::version_of(*node_.records())) {
         Answer again = with_accounts(node_, tenant, [&question](const Accounts& now) {
           records::Changes unused;
           return edit_accounts(question, now, unused);
