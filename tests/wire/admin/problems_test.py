@@ -69,7 +69,7 @@ def test_the_reference_has_each_kind():
 
 @on_one_and_three
 def test_a_problem_shows_everywhere_until_it_is_muted(count):
-    with Site(count, 'tenant = "ops"\n') as site:
+    with Site(count, 'tenant = "ops"\npublic_metrics = true\n') as site:
         def login(name):
             return {"user_name": name, "password": site.add("user", name)}
         for name in ("red", "blue", "ops"):
