@@ -42,7 +42,7 @@ struct DefaultRoles {
     return roles;
   }
 
-  /// What the cluster's record should be. A node obeys this before it is stored.
+  /// The default role that the cluster should store. A node applies it before it is stored.
   std::string_view wanted_in(const records::Table& table) const {
     const std::string_view stored = table.find(records::default_role_key());
     if (stored.empty() && !has_acl_file && !has_rules && table.count(records::Kind::role) == 0)

@@ -95,7 +95,7 @@ struct Policy {
   const char* why_none = nullptr;      ///< set if it may not even connect; a string literal
 };
 
-/// What all sources together say about a name. Valid while the directory lives.
+/// A user's state, merged from all sources. Valid while the directory lives.
 struct User {
   enum State : std::uint8_t {
     present,

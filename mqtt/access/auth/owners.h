@@ -63,7 +63,7 @@ struct Owner {
   static Owner of_name(std::string_view name);
 };
 
-/// What the database has said about a name.
+/// The database row that the login query last returned for a name.
 struct Row {
   Proof proof = 0;     ///< 0: there is no such row
   bool is_id = false;  ///< the proof is that of the column `owner_id`, and not of the password

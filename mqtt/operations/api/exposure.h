@@ -1,4 +1,4 @@
-// What the HTTP port gives to strangers and to other machines.
+// The HTTP port's rules for requests without a token, and from other machines.
 //
 // Pure. An upgrade must not lock out programs, so a key that is unset closes only with the raise of
 // the level.

@@ -11,7 +11,7 @@
 namespace skald::inbox {
 namespace {
 
-/// What an Attach may do with an existing session.
+/// The rights of an Attach over an existing session.
 struct Claim {
   bool is_foreign;
   bool doubts_mount;  ///< the session does not know its mount point

@@ -39,7 +39,7 @@ std::string words_for(const Deletion& deletion) {
                          : "is deleted, and refused until it is added again";
 }
 
-/// What holds for a user without roles, in words.
+/// Describes the rights of a user without roles.
 std::string without_roles(const auth::Directory& users) {
   if (users.database() && users.database()->rights.is_set())
     return "the database decides its rights";
