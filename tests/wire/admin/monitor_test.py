@@ -506,7 +506,9 @@ def test_events_of_limits_and_drops():
         broker.wait_for_log(r"OVERFLOWED tenant=red reason=queue_full count=\d+ most_of=\S+")
         dropped = of("skald_messages_dropped_total", "red", reason="queue_full")
         until(lambda: broker.metric(dropped) >= 18, "dropped messages")
-        equal(broker.metric('skald_events_total{kind="OVERFLOWED"}'), broker.metric(dropped))
+        # The event sums the drops up, and so follows them.
+        until(lambda: broker.metric('skald_events_total{kind="OVERFLOWED"}')
+              == broker.metric(dropped), "an event for each drop")
 
 
 @OWN
