@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "config/queue_settings.h"
 #include "config/tenant_settings.h"
 
 namespace skald::config {
@@ -295,24 +296,12 @@ struct BridgeOptions {
   bool operator==(const BridgeOptions&) const = default;
 };
 
-/// The way in which a full queue handles a new message.
-enum class WhenFull : std::uint8_t { refuse, drop_newest, drop_oldest };
-
 /// A declared queue, from a `[[queue]]` table or from `skald ctl declare`.
-struct QueueOptions {
+struct QueueOptions : QueueSettings {
   Place place{};
   std::string name{};
   std::string tenant{};  // empty: the default tenant
   std::string filter{};  // empty: the queue gets only dead letters
-  bool ordered = false;
-  std::uint64_t max_bytes = 1 << 30;
-  std::uint32_t max_age_s = 0;
-  WhenFull when_full = WhenFull::refuse;
-  std::uint32_t max_deliveries = 0;
-  std::string dead_letters{};
-  std::uint32_t retry_delay_s = 1;
-  std::uint32_t ack_timeout_s = 300;
-  std::uint32_t prefetch = 0;
 
   bool operator==(const QueueOptions&) const = default;
 };

@@ -165,32 +165,29 @@ bool decodes_sparkplug(const SinkOptions& sink) {
 QueueOptions queue_of(const SinkOptions& sink) {
   // The queue is ordered to keep messages in sequence when the sink moves to another node.
   // Otherwise the new node could overtake messages that the old node has not acknowledged yet.
-  return {.place = sink.place,
-          .name = std::string(kSinkQueue) + sink.name,
-          .tenant = sink.tenant,
-          .filter = sink.filter,
-          .ordered = true,
-          .max_bytes = sink.max_bytes,
-          .max_age_s = sink.max_age_s,
-          .when_full = sink.when_full,
-          .dead_letters = std::string(kSinkDeadQueue) + sink.name};
+  return {{.ordered = true,
+           .max_bytes = sink.max_bytes,
+           .max_age_s = sink.max_age_s,
+           .when_full = sink.when_full,
+           .dead_letters = std::string(kSinkDeadQueue) + sink.name},
+          sink.place,
+          std::string(kSinkQueue) + sink.name,
+          sink.tenant,
+          sink.filter};
 }
 
 QueueOptions dead_queue_of(const BridgeOptions& bridge) {
-  return {.place = bridge.place,
-          .name = std::string(kBridgeDeadQueue) + bridge.name,
-          .tenant = bridge.tenant};
+  return {{}, bridge.place, std::string(kBridgeDeadQueue) + bridge.name, bridge.tenant};
 }
 
 std::vector<QueueOptions> all_queues(const Options& options) {
   std::vector<QueueOptions> all = options.queues;
   for (const BridgeOptions& bridge : options.bridges) all.push_back(dead_queue_of(bridge));
   for (const SinkOptions& sink : options.sinks) {
-    all.push_back({.place = sink.place,
-                   .name = std::string(kSinkDeadQueue) + sink.name,
-                   .tenant = sink.tenant,
-                   .max_bytes = sink.max_bytes + kRoomForReason,
-                   .when_full = sink.when_full});
+    all.push_back({{.max_bytes = sink.max_bytes + kRoomForReason, .when_full = sink.when_full},
+                   sink.place,
+                   std::string(kSinkDeadQueue) + sink.name,
+                   sink.tenant});
     all.push_back(queue_of(sink));
   }
   return all;

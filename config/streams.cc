@@ -17,8 +17,7 @@ bool is_stream_name(std::string_view name) {
 
 std::optional<QueueFault> fault_of(const StreamOptions& stream) {
   if (stream.filter.empty()) return QueueFault{"filter", "is missing"};
-  if (auto fault = fault_of(QueueOptions{.name = stream.name, .filter = stream.filter}))
-    return fault;
+  if (auto fault = fault_of(QueueOptions{{}, {}, stream.name, {}, stream.filter})) return fault;
   for (const std::string_view reserved : {"$stream/", "$replay/", "$delayed/", "$dead-letters/"}) {
     if (stream.filter.starts_with(reserved))
       return QueueFault{"filter", "cannot be under " + std::string(reserved)};

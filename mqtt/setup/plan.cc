@@ -248,7 +248,7 @@ std::string loss_of(const Step& step, const Held& held) {
   if (!step.after) return "erases " + count;
   const auto limits_of = [&step](const Definition& definition) {
     const config::Options alone = config::options_with(step.id, definition);
-    config::QueueOptions one{.when_full = config::WhenFull::drop_oldest};
+    config::QueueSettings one{.when_full = config::WhenFull::drop_oldest};
     if (step.id.kind == Kind::stream) {
       one.max_bytes = alone.streams.front().max_bytes;
       one.max_age_s = alone.streams.front().max_age_s;

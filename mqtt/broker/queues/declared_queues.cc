@@ -88,22 +88,6 @@ std::string outcome_of(const queue::Operation& operation, const Answer& answer) 
 
 }  // namespace
 
-queue::Settings settings_of(const QueueOptions& wanted) {
-  static_assert(static_cast<int>(config::WhenFull::refuse) ==
-                static_cast<int>(queue::WhenFull::refuse));
-  static_assert(static_cast<int>(config::WhenFull::drop_oldest) ==
-                static_cast<int>(queue::WhenFull::drop_oldest));
-  return {.ordered = wanted.ordered,
-          .max_bytes = wanted.max_bytes,
-          .max_age_s = wanted.max_age_s,
-          .when_full = static_cast<queue::WhenFull>(wanted.when_full),
-          .max_deliveries = wanted.max_deliveries,
-          .dead_letters = wanted.dead_letters,
-          .retry_delay_s = wanted.retry_delay_s,
-          .ack_timeout_s = wanted.ack_timeout_s,
-          .prefetch = wanted.prefetch};
-}
-
 bool may_change_filter(std::string_view from, std::string_view to) {
   return from != to && !from.starts_with(config::kDeadLetters) &&
          !to.starts_with(config::kDeadLetters);
@@ -145,8 +129,7 @@ void DeclaredQueues::submit(const QueueOptions& wanted, bool may_found, const To
               : "; workers subscribe to " +
                     (wanted.filter.empty() ? queue::alias_of(wanted.name) : declared_id(wanted))));
   };
-  calls_.manage(tenant, id, queue::Declare{settings_of(wanted), may_found, filter, expected},
-                answered);
+  calls_.manage(tenant, id, queue::Declare{wanted, may_found, filter, expected}, answered);
 }
 
 void DeclaredQueues::describe(const std::string& tenant, const std::string& name,
@@ -156,21 +139,12 @@ void DeclaredQueues::describe(const std::string& tenant, const std::string& name
   const std::string id = route->queue;
   calls_.call(tenant, id, queue::Describe{}, [tenant, name, id, done](const Answer& answer) {
     if (!answer.settings) return done({}, 0);
-    const queue::Settings& is = *answer.settings;
     config::Options found;
-    found.queues.push_back({{},
+    found.queues.push_back({*answer.settings,
+                            {},
                             name,
                             tenant,
-                            std::string(queue::filter_of(id, answer.route.filter)),
-                            is.ordered,
-                            is.max_bytes,
-                            is.max_age_s,
-                            static_cast<config::WhenFull>(is.when_full),
-                            is.max_deliveries,
-                            is.dead_letters,
-                            is.retry_delay_s,
-                            is.ack_timeout_s,
-                            is.prefetch});
+                            std::string(queue::filter_of(id, answer.route.filter))});
     done(std::move(found), answer.route.incarnation);
   });
 }

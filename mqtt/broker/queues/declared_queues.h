@@ -13,7 +13,6 @@
 
 namespace skald::broker {
 
-queue::Settings settings_of(const config::QueueOptions& wanted);
 /// True if the filters differ, and neither is that of a queue for dead letters only.
 bool may_change_filter(std::string_view from, std::string_view to);
 

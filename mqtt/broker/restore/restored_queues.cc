@@ -67,7 +67,7 @@ RestoredRecords RestoredQueues::finish(std::uint64_t stamp_us, std::uint64_t clo
     const auto table = tables_.find({name.tenant, std::string(queue::name_in(one.id()))});
     if (header.route.declared && table != tables_.end()) {
       const std::string filter = config::filter_of(table->second);
-      header.settings = settings_of(table->second);
+      header.settings = table->second;
       if (header.settings != found.header.settings)
         out.replaced.push_back("queue " + name.tenant + "/" + table->second.name);
       header.route.dead_letters = header.settings.dead_letters;

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "config/base/ids.h"
+#include "config/queue_settings.h"
 #include "mqtt/protocol/codec/types.h"
 #include "mqtt/protocol/publication.h"
 
@@ -77,33 +78,9 @@ struct Share {
 };
 inline constexpr Share kNoShare{0, 0};
 
-enum class WhenFull : std::uint8_t { refuse, drop_newest, drop_oldest };
-constexpr WhenFull highest(WhenFull) { return WhenFull::drop_oldest; }
-
-/// The settings of a queue. An operator chooses them for a declared queue; for other queues, see
-/// Header::settings.
-struct Settings {
-  bool ordered = false;
-  std::uint64_t max_bytes = std::uint64_t{1} << 30;
-  std::uint32_t max_age_s = 0;  ///< 0: no limit
-  WhenFull when_full = WhenFull::refuse;
-  std::uint32_t max_deliveries = 0;  ///< 0: no limit
-  /// The name of the declared queue that gets a message after max_deliveries tries. If empty, the
-  /// message is dropped.
-  std::string dead_letters{};
-  /// The pause after a message's first charged try. It doubles with each further one. 0: none.
-  std::uint32_t retry_delay_s = 1;
-  /// How long a claim may be its consumer's oldest before the loop closes the connection. 0: no
-  /// limit.
-  std::uint32_t ack_timeout_s = 300;
-  std::uint32_t prefetch = 0;  ///< the most open claims of one consumer; 0: its window
-
-  bool operator==(const Settings&) const = default;
-  void fields(auto& f) {
-    f(ordered, max_bytes, max_age_s, when_full, max_deliveries, dead_letters);
-    if (f.since(2)) f(retry_delay_s, ack_timeout_s, prefetch);
-  }
-};
+using config::WhenFull;
+/// An operator chooses them for a declared queue; for other queues, see Header::settings.
+using Settings = config::QueueSettings;
 
 struct ConsumerId {
   /// The liveness epoch of the consumer's connection. Its node is 0 for a queue's internal

@@ -58,9 +58,11 @@ sim::MqttNodeOptions options_of(const Cell& cell) {
     config.streams = {
         {.name = "q", .filter = filter_of(cell), .max_bytes = limit, .partitions = 1}};
   if (cell.receiver == Receiver::queue || cell.receiver == Receiver::sink) {
-    config.queues = {{.name = cell.receiver == Receiver::sink ? "sink:q" : "q",
-                      .filter = filter_of(cell),
-                      .max_bytes = limit}};
+    config.queues = {{{.max_bytes = limit},
+                      {},
+                      cell.receiver == Receiver::sink ? "sink:q" : "q",
+                      {},
+                      filter_of(cell)}};
   }
   return options;
 }

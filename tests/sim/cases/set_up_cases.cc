@@ -17,7 +17,7 @@ config::Options edition_of_file(std::uint32_t edition, const std::string& filter
   const std::uint32_t limit = 10'000 + edition;
   config::Options file;
   for (const char* name : {"kept", "gone"}) {
-    file.queues.push_back({.name = name, .filter = filter, .max_age_s = limit});
+    file.queues.push_back({{.max_age_s = limit}, {}, name, {}, filter});
     file.streams.push_back({.name = name, .filter = filter, .max_age_s = limit, .partitions = 2});
     file.sinks.push_back({.name = name, .filter = filter, .url = "http://h/", .max_age_s = limit});
   }

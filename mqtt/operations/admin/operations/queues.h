@@ -364,18 +364,16 @@ inline DeclareQueue declaration_of(const config::QueueOptions& one) {
 config::QueueOptions options_of(const auto& declare) {
   const auto when_full =
       std::ranges::find(config::kWhenFull, declare.when_full) - config::kWhenFull;
-  return {.name = declare.name,
-          .tenant = declare.tenant,
-          .filter = declare.filter,
-          .ordered = declare.ordered,
-          .max_bytes = declare.max_bytes,
-          .max_age_s = static_cast<std::uint32_t>(declare.max_age_s),
-          .when_full = static_cast<config::WhenFull>(when_full),
-          .max_deliveries = static_cast<std::uint32_t>(declare.max_deliveries),
-          .dead_letters = declare.dead_letters,
-          .retry_delay_s = static_cast<std::uint32_t>(declare.retry_delay_s),
-          .ack_timeout_s = static_cast<std::uint32_t>(declare.ack_timeout_s),
-          .prefetch = static_cast<std::uint32_t>(declare.prefetch)};
+  return {
+      {declare.ordered, declare.max_bytes, static_cast<std::uint32_t>(declare.max_age_s),
+       static_cast<config::WhenFull>(when_full), static_cast<std::uint32_t>(declare.max_deliveries),
+       declare.dead_letters, static_cast<std::uint32_t>(declare.retry_delay_s),
+       static_cast<std::uint32_t>(declare.ack_timeout_s),
+       static_cast<std::uint32_t>(declare.prefetch)},
+      {},
+      declare.name,
+      declare.tenant,
+      declare.filter};
 }
 
 struct PurgeQueue {
