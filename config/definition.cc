@@ -141,7 +141,7 @@ Definitions definitions_of(Options options) {
       if (value != value_in(*key, defaults, 0)) made.emplace(key->name, std::move(value));
     }
     if (text_in(made, "tenant") == kDefaultTenantName) made.erase("tenant");
-    if (id.kind == DefinitionKind::queue && text_in(made, "filter") == filter_of({.name = id.name}))
+    if (id.kind == DefinitionKind::queue && text_in(made, "filter") == filter_of({{}, {}, id.name}))
       made.erase("filter");
     all.emplace(id, std::move(made));
   };

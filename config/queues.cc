@@ -55,9 +55,11 @@ bool is_at_total_queues(const Options& options, std::string_view name, std::uint
          std::cmp_greater_equal(count, tenant->settings.get(TenantKey::total_queues));
 }
 
-std::string_view tenant_of(const QueueOptions& queue) {
-  return queue.tenant.empty() ? "default" : std::string_view(queue.tenant);
+std::string_view tenant_or_default(std::string_view tenant) {
+  return tenant.empty() ? "default" : tenant;
 }
+
+std::string_view tenant_of(const QueueOptions& queue) { return tenant_or_default(queue.tenant); }
 
 std::string filter_of(const QueueOptions& queue) {
   return queue.filter.empty() ? std::string(kDeadLetters) + queue.name : queue.filter;

@@ -28,6 +28,7 @@ inline constexpr std::string_view kWhenFull[] = {"refuse", "drop_newest", "drop_
 inline constexpr std::string_view kDeadLetters = "$dead-letters/";
 
 /// The queue's tenant and filter, with defaults filled in.
+std::string_view tenant_or_default(std::string_view tenant);
 std::string_view tenant_of(const QueueOptions& queue);
 std::string filter_of(const QueueOptions& queue);
 

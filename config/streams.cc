@@ -7,9 +7,7 @@
 
 namespace skald::config {
 
-std::string_view tenant_of(const StreamOptions& stream) {
-  return stream.tenant.empty() ? "default" : std::string_view(stream.tenant);
-}
+std::string_view tenant_of(const StreamOptions& stream) { return tenant_or_default(stream.tenant); }
 
 bool is_stream_name(std::string_view name) {
   return is_tenant_key(name) && name.size() <= kMaxQueueNameBytes;

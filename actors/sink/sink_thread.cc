@@ -162,7 +162,7 @@ void SinkThread::report() {
   for (const Notice& notice : core_.take_notices()) log_notice(notice);
   const sink::Stats& stats = core_.stats();
   const sink::Message* const blocking = core_.blocking();
-  const std::string tenant(config::tenant_of({.tenant = options_.tenant}));
+  const std::string tenant(config::tenant_or_default(options_.tenant));
   if (is_here) core_.set_room(host_->budgets->room(tenant, tenant::Place::inboxes).share.memory);
   host_->status->set(
       {.name = options_.name,

@@ -12,7 +12,7 @@ namespace skald::bridge {
 inline std::string list_of(const config::Options& options) {
   std::string list;
   for (const config::BridgeOptions& one : options.bridges) {
-    list += sink::list_entry(config::tenant_of({.tenant = one.tenant}),
+    list += sink::list_entry(config::tenant_or_default(one.tenant),
                              std::string(auth::kOwnClientIds) + one.name);
   }
   return list;

@@ -37,7 +37,7 @@ struct Settings {
   /// True if the bridge must not connect to the other broker, so that its messages wait.
   bool only_collects() const { return options.paused || !options.lacks.empty(); }
 
-  std::string tenant() const { return std::string(config::tenant_of({.tenant = options.tenant})); }
+  std::string tenant() const { return std::string(config::tenant_or_default(options.tenant)); }
   /// The bridge's client id at its own node. No other client can have it: see auth::kOwnClientIds.
   std::string local_client_id() const { return "$bridge/" + options.name; }
   const std::string& remote_client_id() const {
