@@ -9,7 +9,7 @@ cpp.check_header('toml++/toml.h', required: true)
 config_lib = static_library('skald_config',
   files('accounts.cc', 'api_token.cc', 'auth_check.cc', 'bifromq_names.cc', 'bridges.cc',
         'changes.cc', 'cluster_check.cc', 'endpoint.cc', 'file.cc', 'keys.cc', 'listeners.cc',
-        'database.cc', 'definition.cc',
+        'database.cc', 'definition.cc', 'listener_changes.cc',
         'listener_topics.cc', 'escape.cc', 'key_text.cc', 'problems/kinds.cc',
         'load.cc', 'named_keys.cc', 'nearest.cc', 'networks.cc', 'options.cc',
         'print.cc', 'secret.cc', 'shared_keys.cc', 'key_claim.cc', 'tenant_settings.cc',
