@@ -1,9 +1,11 @@
 """A cluster of the last release rolls to this build and back under load. Nothing is lost, and the
-replicas of both builds hold equal data. What it has stored outlasts a raise of the level.
+replicas of both builds hold equal data. What it has stored, and each edit on the way, outlasts a
+raise of the level.
 
 SKALD_BASE names the program of that release; `./dev upgrade` sets it. The clusters then run at each
 level that both support. Without it, this build plays both parts at one level, with less load."""
 import contextlib
+import itertools
 import os
 import random
 import shutil
@@ -13,6 +15,7 @@ import tomllib
 from tests.mqtt.connectors.sink.real.targets import Http
 from tests.tools.deploy.load import Load
 from tests.upgrade import level_2, mixed_load, stored
+from tests.upgrade.edits import Edits
 from tests.upgrade.releases import (LEVEL, OLDEST, PREVIOUS, answers, await_level, expect_refusal,
                                     read_replicas, roll, stop)
 from tests.wire.auth.guarded import user
@@ -127,11 +130,15 @@ def rolls_in_and_is_raised(level):
     with old_cluster(level) as (cluster, peers):
         with under_load(cluster, peers) as (load, mixed):
             level_2.store(cluster.data(0), cluster.nodes[1], "load")
-            for program in (None, BASE, None) if BASE else ():
-                roll_slowly(cluster, mixed, program)
+            edits = Edits(cluster, BASE)
+            for program, index in itertools.product((None, BASE, None) if BASE else (), range(3)):
+                roll_slowly(cluster, mixed, program, (index,))
+                edits.go_on(index, program)
             answers(cluster.data(0), f"the level is {LEVEL}", LEVEL)
             for index in range(3):
                 await_level(cluster.data(index), LEVEL)
+            edits.go_on(0, None)
+            edits.verify_backlogs(mixed)
             export_shows_the_files(cluster)
             mixed.proceed(STEPS)
             features_work(cluster)
