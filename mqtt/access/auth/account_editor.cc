@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "config/api_token.h"
+#include "config/base/hex.h"
 #include "config/base/release.h"
 #include "config/base/text.h"
 #include "config/definition.h"
@@ -110,6 +111,19 @@ Status AccountEditor::erase(const std::string& key, const char* kind, std::strin
   if (table_.find(key).empty()) return about(kind, name, "does not exist");
   changes_.push_back({key});
   return {};
+}
+
+/// A user may only get a role or tenant that exists, and only one without users may be deleted.
+/// Each side changes a note that the other requires to be unchanged, so the later of two such
+/// commands fails. Rewriting the role instead would make all nodes check all their clients.
+void AccountEditor::exclude_race(std::string_view name, bool deletes, std::string_view by) {
+  const auto key = [slot = digest_of(name).substr(0, 1)](bool of_deletions) {
+    return records::key_of(Kind::note, (of_deletions ? "deleted/" : "given/") + hex_text(slot));
+  };
+  if (!users_set_.insert(key(deletes)).second) return;
+  replace(key(!deletes), std::string(table_.find(key(!deletes))));
+  const std::string mark = std::to_string(records::version_of(table_)).append(" ").append(by);
+  changes_.push_back({key(deletes), digest_of(mark).substr(0, sizeof(std::uint64_t))});
 }
 
 /// A tenant's token may add users or bans while its tenant holds less than four times what is still
@@ -267,6 +281,9 @@ Status AccountEditor::set_user(const UserEdit& edit, Exists exists) {
   if (edit.client_id) user.client_id = *edit.client_id;
   user.disabled = edit.disabled.value_or(user.disabled);
   if (Status given = edit.roles ? give_roles(user, *edit.roles) : Status(); !given) return given;
+  if (!before && who->tenant != kDefaultTenant) exclude_race(who->tenant, false, key);
+  for (const std::string_view role : pieces_of(edit.roles ? user.roles : "", ','))
+    exclude_race(role, false, key);
   if (std::max(user.roles.size(), user.client_id.size()) > kTextMax) {
     return wrong("has more than 1024 bytes of roles or of a client id");
   }
@@ -417,6 +434,7 @@ Status AccountEditor::delete_role(const std::string& name) {
     return holder.empty();
   });
   if (!holder.empty()) return about("user", holder, "still has this role");
+  exclude_race(name, true, name);
   return erase(records::key_of(Kind::role, name), "role", name);
 }
 
@@ -489,6 +507,7 @@ Status AccountEditor::delete_tenant(const std::string& name, bool forgets) {
     return !has_users;
   });
   if (has_users) return about("tenant", name, "still has users");
+  exclude_race(name, true, name);
   if (Status erased = erase_tokens_of(name); !erased) return erased;
   table_.scan(records::key_of(Kind::limit, name + "/"), {}, [this](std::string_view limit, auto) {
     changes_.push_back({records::key_of(Kind::limit, limit)});

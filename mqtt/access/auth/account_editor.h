@@ -133,6 +133,7 @@ class AccountEditor {
  private:
   Result<Identity> identity_of(const std::string& name) const;
   Error no_such_user(const std::string& login) const;
+  void exclude_race(std::string_view name, bool deletes, std::string_view by);
   Status check_share(records::Kind kind);
   Result<std::string> claim(const std::string& fingerprint, const std::string& user);
   Result<std::string> credential_in(const UserEdit& edit, const std::string& key);
@@ -156,7 +157,7 @@ class AccountEditor {
   records::Changes changes_;
   std::optional<std::size_t> held_;  // only_tenant_'s records, once check_share() has counted them
   bool has_disabled_ = false;
-  std::set<std::string> users_set_;  // users and fingerprints set so far, to detect duplicates
+  std::set<std::string> users_set_;  // the users, fingerprints and notes set so far
 };
 
 }  // namespace skald::auth
