@@ -439,7 +439,7 @@ Answer Queue::run(Step& step, const Declare& declare) {
   const std::string& dead_letters = declare.settings.dead_letters;
   const Route& route = header_.route;
   if (declare.expected && *declare.expected != (route.declared ? route.incarnation : 0))
-    return {.route = route.declared ? route : Route{}};
+    return {.route = route.declared ? route : Route{}, .settings = header_.settings};
   const bool moves = !declare.filter.empty() && declare.filter != filter_of(id_, route.filter);
   const bool is_routed = route.declared && route.dead_letters == dead_letters && !moves &&
                          header_.settings == declare.settings;

@@ -84,7 +84,7 @@ Answer::Result Partition::decide(Step& step, const Operation& operation) {
   } else if (!next.is_alive()) {
     return Result::no_stream;
   } else if (const auto* change = std::get_if<Change>(&operation)) {
-    if (change->expected.value_or(next.version) != next.version) return Result::done;
+    if (change->expected.value_or(next.version) != next.version) return Result::exists;
     if (!change->filter.empty()) next.set_filter(change->filter);
     if (!is_valid_id(id_of(stream_, next.settings.filter))) return Result::invalid;
     Limits& limits = next.settings.limits;
