@@ -35,7 +35,7 @@ shell_units = {
     'cluster/balancer_library.cc', 'cluster/cluster_actor.cc', 'cluster/membership.cc')],
   'admin_shells': [cold_unit, files(
     'admin/admin_actor.cc', 'admin/admin_jobs.cc', 'admin/process_parts.cc',
-    'admin/set_up_thread.cc', 'backup/backup.cc', 'backup/backup_directory.cc',
+    'backup/backup.cc', 'backup/backup_directory.cc',
     'backup/scheduled_backups.cc', 'monitor/live_messages.cc', 'monitor/metrics_text.cc',
     'monitor/monitor.cc', 'monitor/monitor_api.cc', 'monitor/node_readings.cc',
     'monitor/tenant_metrics.cc')],

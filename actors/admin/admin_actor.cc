@@ -21,6 +21,7 @@ void AdminActor::open() {
   backups_.emplace(node_,
                    asking_as(address(), {admin::Origin::own_thread, "the schedule of [backup]"}));
   ticker_.emplace(loop().base(), 1000, [this] { input([this] { tick(); }); });
+  pauses_.emplace(loop().base(), 60'000, [this] { input([this] { dispatcher_->wake(); }); });
   if (fd_ < 0) return;
   socket_.emplace(loop().base(), fd_, node_.ctl,
                   [this](std::uint64_t connection, const std::string& bytes) {
@@ -34,6 +35,7 @@ void AdminActor::close() {
   backups_.reset();
   socket_.reset();
   ticker_.reset();
+  pauses_.reset();
 }
 
 void AdminActor::on_exit() {
@@ -148,6 +150,7 @@ void AdminActor::carry_out() {
       if (!node_.network->send(to, Channel::bulk, Port::admin, std::move(bytes)))
         dispatcher_->not_sent(to);
     }
+    if (ready.pauses && pauses_) pauses_->tick_within(admin::Ready::kPauseMs);
   }
 }
 

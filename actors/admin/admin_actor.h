@@ -49,7 +49,8 @@ class AdminActor final : public Pinned {
   std::optional<ScheduledBackups> backups_;
   std::optional<admin::Socket> socket_;
   std::optional<Ticker> ticker_;
-  bool listens_ = false;  // for the frames of other nodes
+  std::optional<Ticker> pauses_;  // for Ready::pauses
+  bool listens_ = false;          // for the frames of other nodes
 };
 
 }  // namespace skald::actors

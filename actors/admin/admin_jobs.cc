@@ -7,10 +7,10 @@
 #include "actors/sink/sinks.h"
 #include "actors/sql/sql_connection.h"
 #include "mqtt/operations/admin/login_trial.h"
-#include "mqtt/operations/admin/operations/chart.h"
 #include "mqtt/operations/admin/operations/debugging.h"
+#include "mqtt/operations/admin/operations/integrations.h"
 #include "mqtt/operations/admin/operations/maintenance.h"
-#include "mqtt/operations/admin/own_operations.h"
+#include "mqtt/operations/admin/operations/permissions.h"
 
 namespace skald::actors {
 
@@ -21,37 +21,32 @@ BlockingAsk::Send asking_as(caf::actor_addr admin, admin::Origin origin) {
   };
 }
 
-AdminJobs::AdminJobs(NodeState& node, caf::actor_addr admin)
-    : node_(node),
-      admin_(admin),
-      set_up_(node, asking_as(admin, {admin::Origin::own_thread, "a change of the set-up"})),
-      set_up_reader_(node, asking_as(admin, {admin::Origin::own_thread, "a look at the set-up"})) {}
+void AdminJobs::submit(admin::Executor::Kind thread, std::function<void()> task) {
+  const auto [at, is_new] = threads_.try_emplace(thread);
+  if (is_new) at->second.start();
+  at->second.submit(std::move(task));
+}
 
 void AdminJobs::run(admin::Executor::Kind kind, admin::OperatorCommand job) {
   const admin::Reply reply = [to = admin_, number = job.requester](admin::Answer answer) {
     send_to(caf::actor_cast<caf::actor>(to), Commanded{number, std::move(answer)});
   };
-  if (kind == admin::Executor::set_up) return set_up_.submit(std::move(job.command), reply);
-  if (kind == admin::Executor::set_up_reader)
-    return set_up_reader_.submit(std::move(job.command), reply);
-  if (auto* draw = job.command.get_if<admin::DrawChart>()) {
-    if (!charts_) charts_.emplace().start();
-    return charts_->submit([draw = std::move(*draw), reply] { reply(draw.answer()); });
+  if (const auto* offloaded = job.command.get_if<admin::Offloaded>()) {
+    return submit(kind, [work = offloaded->work, reply] {
+      work();
+      reply(admin::Done{});
+    });
   }
-  if (kind == admin::Executor::hasher) {
-    if (!hasher_) hasher_.emplace().start();
-    return hasher_->submit([&node = node_, job = std::move(job), reply] {
-      const auto* test = job.command.get_if<admin::TestLogin>();
-      if (test == nullptr) return reply(admin::hash_of_password(job.command, NodeView(node)));
+  if (const auto* test = job.command.get_if<admin::TestLogin>()) {
+    return submit(kind, [&node = node_, test = *test, reply] {
       const auto users = node.tenant_rules.newest()->users->with(node.records.newest());
       reply(admin::try_login(
-          *test, *users, node.options.listeners, node.clock.now_ms(),
+          test, *users, node.options.listeners, node.clock.now_ms(),
           [](const auth::Lookup& lookup) { return sql::Connection().read(lookup); }));
     });
   }
   if (const auto* test = job.command.get_if<admin::SinkCommand>()) {
-    if (!sink_tester_) sink_tester_.emplace().start();
-    return sink_tester_->submit([test = *test, rules = node_.tenant_rules.newest(), reply] {
+    return submit(kind, [test = *test, rules = node_.tenant_rules.newest(), reply] {
       const Result<std::string> words = test_sink(*rules->options, test);
       words ? reply(admin::Done{*words}) : reply(admin::Refused{words.error().message});
     });

@@ -6,13 +6,15 @@
 #pragma once
 
 #include <caf/actor_addr.hpp>
+#include <map>
 #include <memory>
 #include <optional>
 #include <vector>
 
-#include "actors/admin/set_up_thread.h"
 #include "actors/console/console_gateway.h"
 #include "actors/process/background.h"
+#include "actors/state/blocking_ask.h"
+#include "actors/state/node_state.h"
 #include "mqtt/operations/admin/ready.h"
 
 namespace skald::actors {
@@ -22,7 +24,7 @@ BlockingAsk::Send asking_as(caf::actor_addr admin, admin::Origin origin);
 
 class AdminJobs {
  public:
-  AdminJobs(NodeState& node, caf::actor_addr admin);
+  AdminJobs(NodeState& node, caf::actor_addr admin) : node_(node), admin_(std::move(admin)) {}
 
   void run(admin::Executor::Kind kind, admin::OperatorCommand job);
   void console_opened(const admin::Answer& answer);
@@ -30,20 +32,17 @@ class AdminJobs {
   void tick();
 
  private:
+  void submit(admin::Executor::Kind thread, std::function<void()> task);
   void open_console(admin::Reply reply);
 
   NodeState& node_;
   const caf::actor_addr admin_;
-  SetUpThread set_up_;
-  SetUpThread set_up_reader_;
   std::unique_ptr<ConsoleGateway> console_;  // it closes when it is idle
   std::optional<admin::Answer> console_open_;
   std::vector<admin::Reply> console_requesters_;
-  std::optional<Background> sink_tester_;
   // Their queues are bounded, because the monitor passes on at most Monitor::kQuestionsMax
   // requests.
-  std::optional<Background> charts_;
-  std::optional<Background> hasher_;
+  std::map<admin::Executor::Kind, Background> threads_;
 };
 
 }  // namespace skald::actors

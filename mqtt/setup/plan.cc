@@ -71,19 +71,20 @@ class Planner {
   }
 
   /// The number of queues that its dead letters can pass.
-  int chain_of(const Id& id) const {
+  static int chain_of(const Id& id, const Definitions& all) {
     int length = 0;
-    for (auto at = after_.find(id); at != after_.end() && length < kChainMax; ++length) {
+    for (auto at = all.find(id); at != all.end() && length < kChainMax; ++length) {
       const std::optional<Id> target = target_of(at->first, at->second);
-      at = target ? after_.find(*target) : after_.end();
+      at = target ? all.find(*target) : all.end();
     }
     return length;
   }
 
   /// Records come first, then queues and streams, then deletions in the opposite order.
-  std::pair<int, int> rank_of(const Step& step) const {
-    if (!step.after) return {2, -static_cast<int>(step.id.kind)};
-    return {step.id.holds_messages(), chain_of(step.id)};
+  std::tuple<int, int, int> rank_of(const Step& step) const {
+    if (!step.after)
+      return {2, -static_cast<int>(step.id.kind), -chain_of(step.id, present_.definitions)};
+    return {step.id.holds_messages(), 0, chain_of(step.id, after_)};
   }
 
   /// A reference that was broken before, and is not touched, is no error.
@@ -103,7 +104,7 @@ class Planner {
       note(Error{id.title() + ": tenant: there would be no " + tenant.title()});
     if (const auto target = target_of(id, definition); target && is_missing(*target, false))
       note(Error{id.title() + ": dead_letters: there would be no " + target->title()});
-    if (changes && chain_of(id) == kChainMax)
+    if (changes && chain_of(id, after_) == kChainMax)
       note(Error{id.title() + ": dead_letters: leads in a circle"});
   }
 
@@ -216,7 +217,7 @@ Status record(const Step& step, bool is_whole, const auth::Directory& users, con
               std::uint64_t wall_ms, records::Changes& changes) {
   const records::Table& table = *users.records();
   if (step.id.kind >= Kind::sink && find(table, step.id) != step.before)
-    return Error{step.id.title() + ": another command has changed it meanwhile; try again"};
+    return Error{step.id.title() + ": " + kChangedMeanwhile};
   auth::AccountEditor editor(users, file.options, kOldestLevel);
   editor.set_time(wall_ms, {});
   if (const Status may = edit_account(step, editor); !may) return may;

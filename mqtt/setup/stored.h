@@ -22,6 +22,9 @@ using State = std::optional<Definition>;
 
 using Keys = std::vector<std::string>;
 
+inline constexpr const char* kChangedMeanwhile =
+    "another command has changed it meanwhile; try again";
+
 /// A command with more bytes of changes than this is split, between two definitions.
 inline constexpr std::size_t kBatchBytes = 64 << 10;
 

@@ -148,6 +148,13 @@ Status find_ids(Command& command, const admin::ClusterStatus& status) {
   return {};
 }
 
+int refuse_old_node(const Invocation& call) {
+  return call.fail(
+      fmt::format("the node runs Skald {}, which is too old for this program; use the `skald "
+                  "ctl` of that release",
+                  call.status.version));
+}
+
 // add_words() declares a command's extra arguments, and perform() runs the command. By default
 // there are no extra arguments, and the question is sent and its answer printed. The
 // overloads below handle the exceptions.
@@ -311,48 +318,19 @@ int perform(const Command& command, admin::ListQueues& list, const Invocation& c
   return print(admin::rates_text(*before, *now, passed_s, call.status));
 }
 
-/// Looks for the queue. Its absence counts only if all nodes have answered, and each range had one
-/// leader before and after. So this waits while leaders change, as they do after a node's start.
-Result<admin::QueueDetail> find_queue(const admin::DeclareQueue& declare, const Invocation& call) {
-  const auto deadline = call.timer.now_ms() + 10'000;
-  const auto is_steady = [](const admin::RangeInfo& before, const admin::RangeInfo& after) {
-    return before.leader && before.leader == after.leader;
-  };
-  for (auto before = call.status.ranges; call.timer.now_ms() < deadline;) {
-    auto found = admin::expect<admin::QueueDetail>(
-        call.ask(admin::PeekQueue{declare.tenant, declare.name, 1, UINT64_MAX}));
-    if (!found || !found->queue.empty()) return found;
-    auto after = admin::expect<admin::ClusterStatus>(call.ask(admin::ShowStatus{}));
-    if (!after) return after.error();
-    if (found->scope.silent.empty() && std::ranges::equal(before, after->ranges, is_steady))
-      return found;
-    before = std::move(after->ranges);
-    call.timer.sleep(200);
-  }
-  return Error{
-      "nodes do not answer or ranges have no steady leader, so the present settings are not known; "
-      "try again"};
-}
-
-/// Declares a queue. DeclareQueue replaces all of its settings, so this first fills in the current
-/// value of each setting that the operator has left out.
+/// Unlike in the API, the settings that the operator has left out stay as they are.
 int perform(const Command& command, admin::DeclareQueue& declare, const Invocation& call) {
-  const auto found = find_queue(declare, call);
-  if (!found) return call.fail(found.error().message);
-  if (found->queue.empty()) return call.show(declare);
-  const admin::QueueInfo& now = found->queue.front();
-  const auto keep = [&](const char* option, auto& wanted, const auto& present) {
-    if (command.line.count(option) == 0) wanted = present;
-  };
-  keep("--ordered", declare.ordered, now.ordered);
-  keep("--max-bytes", declare.max_bytes, now.max_bytes);
-  keep("--max-age-s", declare.max_age_s, now.max_age_s);
-  keep("--when-full", declare.when_full, now.when_full);
-  keep("--max-deliveries", declare.max_deliveries, now.max_deliveries);
-  keep("--dead-letters", declare.dead_letters, now.dead_letters);
-  keep("--retry-delay-s", declare.retry_delay_s, now.retry_delay_s);
-  keep("--ack-timeout-s", declare.ack_timeout_s, now.ack_timeout_s);
-  keep("--prefetch", declare.prefetch, now.prefetch);
+  for (const admin::Parameter& one : declare.parameters()) {
+    if (one.word.starts_with("--") && one.word != "--tenant" &&
+        command.line.count(std::string(one.word)) == 0)
+      declare.keep.emplace_back(one.name);
+  }
+  if (call.status.supported_level < kRelease.level) {  // it would ignore `keep`
+    const auto found = admin::expect<admin::QueueDetail>(
+        call.ask(admin::PeekQueue{declare.id.tenant, declare.id.name, 1, UINT64_MAX}));
+    if (!found || !found->queue.empty() || !found->scope.silent.empty())
+      return refuse_old_node(call);
+  }
   return call.show(declare);
 }
 
@@ -687,12 +665,10 @@ void add_command(CLI::App& to, const admin::Descriptor& descriptor, OperatorArgu
   const bool may_change = descriptor.is_command() || !descriptor.role;
   const auto run = [command, may_change](Invocation call) {
     // A node ignores the parameters that it does not know, such as that of a dry run.
-    if (may_change && call.status.supported_level < kPreviousLevel) {
-      return call.fail(
-          fmt::format("the node runs Skald {}, which is too old for this program; use the `skald "
-                      "ctl` of that release",
-                      call.status.version));
-    }
+    const bool has_seen =
+        command->line.get_option_no_throw("--seen") != nullptr && command->line.count("--seen") > 0;
+    if (may_change && call.status.supported_level < (has_seen ? kRelease.level : kPreviousLevel))
+      return refuse_old_node(call);
     call.consent = command->question.consent;
     const Status found = find_ids(*command, call.status);
     if (!found) return call.fail(found.error().message);

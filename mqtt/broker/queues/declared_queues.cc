@@ -47,6 +47,22 @@ bool has_group(LoopState& loop, const std::string& tenant, const std::string& id
   return is_found;
 }
 
+/// A queue that names this one for its dead letters; empty if there is none.
+std::string source_of_dead_letters(LoopState& loop, const std::string& tenant,
+                                   std::string_view name) {
+  dispatch::ReceiverTries tries;
+  std::uint64_t version = 0;
+  loop.node.receivers.refresh(tries, version);
+  std::string source;
+  for (const dist::RouteSet* routes : tries.routes.find_all(tenant, queue::alias_of("+"))) {
+    routes->groups().for_each([&](const auto& entry) {
+      if (entry.value.is_alias && entry.value.queue->dead_letters == name)
+        source = queue::name_in(entry.key());
+    });
+  }
+  return source;
+}
+
 Error failure_of(const Answer& answer, const std::string& name) {
   switch (answer.result) {
     case Answer::Result::no_queue:
@@ -109,13 +125,14 @@ Status DeclaredQueues::check_filter(const QueueOptions& wanted) const {
 }
 
 void DeclaredQueues::submit(const QueueOptions& wanted, bool may_found, const Told& told,
-                            std::optional<std::uint64_t> expected) {
+                            std::uint64_t expected) {
   if (const Status may = check_filter(wanted); !may) return told(may.error());
   const std::string tenant(config::tenant_of(wanted)), filter = config::filter_of(wanted);
   const auto* const existing = find(wanted);
   const std::string id = existing != nullptr ? existing->queue : declared_id(wanted);
   const auto answered = [this, wanted, tenant, id, told](const Answer& answer) {
     if (answer.result != Answer::Result::done) return told(failure_of(answer, wanted.name));
+    if (answer.settings) return told(Error{setup::kChangedMeanwhile});
     if (const auto* first = find(wanted); first != nullptr && first->queue != id) {
       // Another operator or node has declared this name with another filter at the same time. Undo
       // our declaration.
@@ -208,7 +225,8 @@ Status DeclaredQueues::check_not_of_sink(std::string_view tenant, const std::str
   return {};
 }
 
-void DeclaredQueues::declare(QueueOptions wanted, Told told, bool only_checks) {
+void DeclaredQueues::declare(QueueOptions wanted, std::uint64_t version, Told told,
+                             bool only_checks) {
   if (!declarations_.admit(told)) return;
   if (const auto fault = config::fault_of(wanted)) {
     return told(Error{std::string(fault->key) + " " + fault->what});
@@ -228,11 +246,11 @@ void DeclaredQueues::declare(QueueOptions wanted, Told told, bool only_checks) {
     return may ? told(std::string()) : told(may.error());
   }
   if (const auto* is = find(wanted); is != nullptr && is->topics().size() >= wanted.filter.size())
-    return submit(wanted, false, told);
+    return submit(wanted, false, told, version);
   const auto room = loop_.accounts.reserve_for_command(
       tenant, tenant::kQueue + tenant::cost_of_path(wanted.filter));
   if (!room) return told(Error{StorageAccounts::kUsedUp});
-  submit(wanted, false, [room, told](const auto& outcome) { told(outcome); });
+  submit(wanted, false, [room, told](const auto& outcome) { told(outcome); }, version);
 }
 
 void DeclaredQueues::command(const std::string& tenant, const std::string& name,
@@ -267,6 +285,10 @@ void DeclaredQueues::command(const std::string& tenant, const std::string& name,
     if (!is_name)
       return told(Error{"a shared group ends with its last member; name a declared queue"});
     if (const Status may = check_not_of_sink(tenant, id); !may) return told(may.error());
+    if (const std::string source = source_of_dead_letters(loop_, tenant, bare); !source.empty()) {
+      return told(Error{"the queue " + source +
+                        " sends its dead letters there; first change or `undeclare` that"});
+    }
   }
   if (only_checks) return told(std::string());
   calls_.manage(tenant, id, operation, [name, operation, told](const Answer& answer) {

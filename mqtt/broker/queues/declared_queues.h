@@ -29,9 +29,10 @@ class DeclaredQueues {
 
   // With `only_checks`, these two tell only whether this node would refuse them.
 
-  /// Creates a queue, or replaces its settings. If `wanted` has no filter, an existing queue keeps
-  /// its filter.
-  void declare(config::QueueOptions wanted, Told told, bool only_checks = false);
+  /// Creates a queue, or replaces its settings, if it still has this version. If `wanted` has no
+  /// filter, an existing queue keeps its filter.
+  void declare(config::QueueOptions wanted, std::uint64_t version, Told told,
+               bool only_checks = false);
   /// Runs an Undeclare, Purge, MoveBack or Remove. `name` is a declared queue's name, with or
   /// without `$queue/`, `$delayed`, or the id of a shared group.
   void command(const std::string& tenant, const std::string& name, queue::Operation operation,
@@ -52,7 +53,7 @@ class DeclaredQueues {
   Status check_not_of_sink(std::string_view tenant, const std::string& id) const;
   Status check_filter(const config::QueueOptions& wanted) const;
   void submit(const config::QueueOptions& wanted, bool may_found, const Told& told,
-              std::optional<std::uint64_t> expected = {});
+              std::uint64_t expected);
 
   LoopState& loop_;
   QueueCalls& calls_;

@@ -5,6 +5,7 @@
 #include "config/base/assert.h"
 #include "config/keys.h"
 #include "config/streams.h"
+#include "mqtt/setup/stored.h"
 #include "mqtt/state/inbox/keys.h"
 #include "mqtt/state/stream/quota.h"
 #include "mqtt/state/stream/records.h"
@@ -293,6 +294,8 @@ void DeclaredStreams::command(const std::string& tenant, const std::string& stre
              [this, name, operation, words, told, only_checks] {
                if (only_checks) return told(std::string());
                call(name, 0, operation, [this, name, words, told](const stream::Answer& answer) {
+                 if (answer.result == stream::Answer::Result::exists)
+                   return told(Error{setup::kChangedMeanwhile});
                  finish(name, answer, words, told);
                });
              });

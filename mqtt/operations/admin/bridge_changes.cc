@@ -37,18 +37,16 @@ std::optional<ClientName> session_ended_by(const setup::Step& step) {
   return session_of(before);
 }
 
-Result<std::string> loss_in_bridge(const setup::Step& step, BlockingCalls& calls) {
-  if (!step.before) return std::string();
+Async<std::string> loss_in_bridge(const setup::Step& step, const Context& context) {
   const bridge::Settings before = bridge_of(step.id, *step.before);
   const bridge::Settings after = bridge_of(step.id, step.after.value_or(*step.before));
   const std::optional<ClientName> ended = session_ended_by(step);
   ClientInfo session;
   std::vector<std::string> losses;
   if (ended) {
-    const auto found = expect<ClientDetail>(calls.ask(ShowClient{*ended, {}, 1}));
-    if (!found) return found.error();
-    if (!found->client.empty()) session = found->client.front();
-    if (!session.persistent && !found->scope.silent.empty())
+    const ClientDetail found = co_await context.ask(ShowClient{*ended, {}, 1});
+    if (!found.client.empty()) session = found.client.front();
+    if (!session.persistent && !found.scope.silent.empty())
       losses.emplace_back("can erase unsent messages, which were not counted");
     if (session.queued > 0) {
       losses.push_back("erases " + count_text(session.queued, "unsent message") +
@@ -65,7 +63,7 @@ Result<std::string> loss_in_bridge(const setup::Step& step, BlockingCalls& calls
       losses.emplace_back("gives the new tenant any messages that wait at the other broker");
     }
   }
-  return absl::StrJoin(losses, ", and ");
+  co_return absl::StrJoin(losses, ", and ");
 }
 
 bool is_collecting(const setup::Step& step, const Node& node) {

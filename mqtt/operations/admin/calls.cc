@@ -39,19 +39,28 @@ Calls::Calls(const Node& node, Ready& ready, OwnPart own_part)
     : node_(node), ready_(ready), own_part_(std::move(own_part)) {}
 
 std::uint64_t Calls::add(Reply reply, Reach reach) {
-  open_[++last_number_] = {std::move(reply), node_.monotonic_us(), reach};
+  open_[++last_number_] = {std::move(reply), node_.monotonic_us() + kForgetUs, reach};
   return last_number_;
 }
 
-std::uint64_t Calls::command(Executor to, Question command, Reply reply) {
+void Calls::command(Executor to, Question command, Reply reply) {
   const std::uint64_t number = add(std::move(reply));
+  // Its work uses the locals of a coroutine, which must therefore wait.
+  if (command.is<Offloaded>()) open_[number].until_us = UINT64_MAX;
   ready_.commands.push_back({to, {number, std::move(command)}});
-  return number;
 }
 
-void Calls::commit(records::Changes changes, Answer done, Reply reply) {
-  if (changes.empty()) return reply(std::move(done));
-  ready_.commits.push_back({std::move(changes), {add(std::move(reply)), std::move(done)}});
+void Calls::commit(records::Changes changes, Reply reply) {
+  ready_.commits.push_back({std::move(changes), {add(std::move(reply)), Done{}}});
+}
+
+void Calls::pause(Reply reply) {
+  ready_.pauses |= paused_.empty();
+  paused_.push_back(std::move(reply));
+}
+
+void Calls::wake() {
+  for (const Reply& reply : std::exchange(paused_, {})) reply(Done{});
 }
 
 void Calls::gather(const Question& question, Reply reply, Reach reach) {
@@ -91,7 +100,7 @@ void Calls::go_on_gathering() {
   for (Gatherings::Ready due; !(due = gatherings_.take_ready()).empty();) {
     for (auto& [number, index, resume] : due.part_requests) {
       const Question* question = gatherings_.find(number);
-      if (question == nullptr || !is_open(number)) continue;
+      if (question == nullptr || !open_.contains(number)) continue;
       if (const std::vector<Executor> all = executors_of(*question); index < all.size()) {
         ready_.parts.push_back(
             {all[index], {number, index, std::make_shared<const Question>(*question), resume}});
@@ -137,9 +146,12 @@ void Calls::not_sent(NodeId to) {
 void Calls::tick() {
   gatherings_.tick(node_.cluster_us());
   go_on_gathering();
-  const std::uint64_t now_us = node_.monotonic_us();
-  std::erase_if(open_,
-                [now_us](const auto& one) { return now_us - one.second.since_us > kForgetUs; });
+  std::vector<std::uint64_t> late;
+  for (const auto& [number, call] : open_) {
+    if (call.until_us < node_.monotonic_us()) late.push_back(number);
+  }
+  for (const std::uint64_t number : late)
+    take(Commanded{number, Refused{"the node does not answer"}});
 }
 
 }  // namespace skald::admin

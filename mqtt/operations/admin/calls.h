@@ -17,7 +17,7 @@
 
 namespace skald::admin {
 
-/// After this time, an unanswered request or call is forgotten.
+/// After this time, an unanswered request is forgotten, and an unanswered call is refused.
 inline constexpr std::uint64_t kForgetUs = 60'000'000;
 
 /// The nodes that a question may reach.
@@ -39,14 +39,15 @@ class Calls {
   /// `node` and `ready` must outlive this object.
   Calls(const Node& node, Ready& ready, OwnPart own_part);
 
-  /// Returns the number of the call.
-  std::uint64_t command(Executor to, Question command, Reply reply);
-  /// Replies with `done` once the changes are in effect on all nodes.
-  void commit(records::Changes changes, Answer done, Reply reply);
+  void command(Executor to, Question command, Reply reply);
+  /// Replies once the changes are in effect on all nodes.
+  void commit(records::Changes changes, Reply reply);
+  /// Replies at the next wake().
+  void pause(Reply reply);
+  void wake();
   void gather(const Question& question, Reply reply, Reach reach = Reach::cluster);
   /// The loops and stores that answer the question.
   std::vector<Executor> executors_of(const Question& question) const;
-  bool is_open(std::uint64_t number) const { return open_.contains(number); }
 
   /// Late answers are ignored.
   void take(Commanded done);
@@ -59,7 +60,7 @@ class Calls {
  private:
   struct Call {
     Reply reply;
-    std::uint64_t since_us = 0;
+    std::uint64_t until_us = 0;
     Reach reach = Reach::cluster;
   };
 
@@ -70,6 +71,7 @@ class Calls {
   Ready& ready_;
   const OwnPart own_part_;
   std::map<std::uint64_t, Call> open_;
+  std::vector<Reply> paused_;
   // Starts at the time, so that a peer's late answer to an earlier Dispatcher matches no call.
   std::uint64_t last_number_ = node_.monotonic_us();
   Gatherings gatherings_{node_.id()};

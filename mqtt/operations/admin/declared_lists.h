@@ -1,14 +1,10 @@
-// Lists all declared queues and streams of the cluster, for run_set_up().
+// Reads declared queues and streams from their ranges.
 #pragma once
 
-#include "mqtt/operations/admin/blocking_calls.h"
-#include "mqtt/operations/admin/node.h"
-#include "mqtt/setup/plan.h"
+#include "mqtt/operations/admin/context.h"
+#include "mqtt/operations/admin/declared_calls.h"
 
 namespace skald::admin {
-
-struct Queues;
-struct Streams;
 
 struct Declared {
   setup::Definitions definitions;  ///< with the queues of sinks
@@ -20,12 +16,14 @@ struct Declared {
 void for_each_declared(
     const dispatch::ReceiverTries& tries, std::string_view tenant,
     const std::function<void(std::string_view, const dist::QueueReceiver&)>& visit);
-/// Blocks while it asks the ranges. Fails if one that has a route is missing from their answers.
-/// With `only_of_sinks`, it asks only for the queues of sinks.
-Result<Declared> list_declared(const Node& node, BlockingCalls& calls, bool only_of_sinks);
-/// Counts the messages of the queue or stream `id`, from a page that lists it. Fails if its ranges
-/// have not answered.
-Result<setup::Held> held_by(const setup::Id& id, const Queues& list, std::uint32_t level);
-Result<setup::Held> held_by(const setup::Id& id, const Streams& list, std::uint32_t level);
+/// True if this node has a route to the queue or stream.
+bool is_routed(const setup::Id& id, const Node& node);
+
+/// Fails if one that has a route is missing from the answers of the ranges. With `only_of_sinks`,
+/// it asks only for the queues of sinks.
+Async<Declared> list_declared(bool only_of_sinks, const Context& context);
+Async<Described> describe(const setup::Id& id, const Context& context);
+/// Counts the messages of a queue or stream. Fails if its ranges have not answered.
+Async<setup::Held> held_by(const setup::Id& id, const Context& context);
 
 }  // namespace skald::admin

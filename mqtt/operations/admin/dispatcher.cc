@@ -7,7 +7,9 @@
 #include "mqtt/operations/admin/operations/admin_codec.h"
 #include "mqtt/operations/admin/operations/descriptor.h"
 #include "mqtt/operations/admin/operations/edge.h"
+#include "mqtt/operations/admin/own_operations.h"
 #include "mqtt/operations/admin/own_parts.h"
+#include "mqtt/operations/admin/plans/plans.h"
 #include "mqtt/operations/admin/set_up_commands.h"
 
 namespace skald::admin {
@@ -35,16 +37,16 @@ Reply Dispatcher::open(Request request) {
 
 void Dispatcher::ask(Result<Question> question, const Origin& origin, Reply reply) {
   Request request{std::move(reply), node_.monotonic_us()};
-  // The node's own commands are steps of an operator's, whose plan has them.
-  const bool is_step = origin.way == Origin::own_thread && question &&
-                       descriptor_of(*question).planned_by != PlannedBy::nobody;
-  if (question && !is_step) request.audit = audit_.request(*question, origin.by, origin.tenant);
+  if (question) request.audit = audit_.request(*question, origin.by, origin.tenant);
   // The journal only counts publishes, so they need no plan unless one is asked for.
   const bool plans = (request.audit && request.audit->kind == journal::Kind::command) ||
                      (question && question->consent.dry_run);
   const bool stays_here = origin.way == Origin::socket && is_edge();
-  dispatch(std::move(question), {open(std::move(request)), origin.tenant,
-                                 stays_here ? Reach::node : Reach::cluster, plans});
+  const Reply answered = open(std::move(request));
+  if (!question) return answered(Refused{question.error().message});
+  running_.push_back(serve({node_, shared_, std::move(*question), origin.tenant,
+                            stays_here ? Reach::node : Reach::cluster},
+                           plans, answered));
 }
 
 bool Dispatcher::admits(const OpenClient& client) const {
@@ -72,14 +74,16 @@ void Dispatcher::hear_question(NodeId from, std::uint64_t number, std::string_vi
   const auto reply = [this, from, number](Answer part) {
     ready_.frames.push_back({from, frame_of(FrameKind::answer, number, encode(std::move(part)))});
   };
-  dispatch(std::move(question),
-           {.reply = open({reply, node_.monotonic_us(), {}, true}), .reach = Reach::part});
+  if (!question) return reply(Refused{question.error().message});
+  running_.push_back(serve({node_, shared_, std::move(*question), {}, Reach::part}, false,
+                           open({reply, node_.monotonic_us(), {}, true})));
 }
 
 /// Also gives the question its defaults.
-Status Dispatcher::check(Question& question, const Requester& by) {
-  if (is_stopped_ && by.reach != Reach::part) return Error{"this node is stopping"};
-  if (by.reach == Reach::node) {
+Status Dispatcher::check(Context& context) {
+  Question& question = context.command;
+  if (shared_.is_stopped && context.reach != Reach::part) return Error{"this node is stopping"};
+  if (context.reach == Reach::node) {
     if (const Status own = check_concerns_edge(question, node_.id()); !own) return own;
   }
   const Handler& handler = descriptor_of(question).handler;
@@ -91,63 +95,68 @@ Status Dispatcher::check(Question& question, const Requester& by) {
                      : "this node has not started yet"};
   }
   if (const Status fits = prepare(question); !fits) return fits;
-  if (by.tenant.empty()) return {};
+  if (context.tenant.empty()) return {};
   if (const Status own = check_is_tenants_own(question, node_); !own) return own;
   return set_up_room_.admit(question, node_);
 }
 
-void Dispatcher::dispatch(Result<Question> question, const Requester& by) {
-  const Status fits = question ? check(*question, by) : question.error();
-  if (!fits) return by.reply(Refused{fits.error().message});
-  const Descriptor& descriptor = descriptor_of(*question);
-  if (by.plans && descriptor.planned_by == PlannedBy::planning) {
-    const auto then = [this, command = *question, by](Reply reply) {
-      execute(command, by.with(std::move(reply)));
-    };
-    return make_plan(own_.planning(*question, by, then));
-  }
-  if (descriptor.effects == nullptr) return execute(std::move(*question), by);
-  execute(*question, by.with([&descriptor, command = *question, reply = by.reply](Answer answer) {
-    if (answer.type() == descriptor.answer.type())
-      answer.effects =
-          std::make_shared<std::vector<Difference>>(descriptor.effects(answer, command));
-    reply(std::move(answer));
-  }));
+Async<> Dispatcher::serve(Context context, bool plans, Reply reply) {
+  Result<Answer> outcome = co_await attempt(answer(context, plans));
+  Answer whole = outcome ? std::move(*outcome) : Refused{outcome.error().message};
+  if (context.effects)
+    whole.effects = std::make_shared<std::vector<Difference>>(std::move(*context.effects));
+  reply(std::move(whole));
+  co_return {};
 }
 
-void Dispatcher::execute(Question question, const Requester& by) {
-  const auto pass_to = [&](Executor one) { calls_.command(one, std::move(question), by.reply); };
+Async<Answer> Dispatcher::answer(Context& context, bool plans) {
+  co_await check(context);
+  const Descriptor& descriptor = descriptor_of(context.command);
+  if (plans && descriptor.planned_by == PlannedBy::planning) {
+    Differences plan = co_await make_plan(context);
+    co_return co_await context.carry_out(std::move(plan), [&] { return execute(context); });
+  }
+  Answer done = co_await execute(context);
+  if (descriptor.effects != nullptr && done.type() == descriptor.answer.type())
+    context.effects = descriptor.effects(done, context.command);
+  co_return done;
+}
+
+Async<Answer> execute(Context& context) {
+  Calls& calls = context.shared.calls;
+  const Question& question = context.command;
   switch (descriptor_of(question).handler.way) {
     case Handler::admin:
-      return own_.run(std::move(question), by);
+      co_return co_await run_own(context);
     case Handler::records:
-      return own_.use_records(std::move(question), by);
-    case Handler::parts:
-      return calls_.gather(question, by.reply, by.reach);
-    case Handler::first_loop:
-      return pass_to({Executor::loop, 0});
+      co_return co_await use_records(context);
     case Handler::set_up:
-      return pass_to(
-          {descriptor_of(question).is_command() ? Executor::set_up : Executor::set_up_reader});
+      co_return co_await run_set_up(context);
+    case Handler::parts:
+      co_return co_await answer_from(
+          [&](Reply reply) { calls.gather(question, std::move(reply), context.reach); });
+    case Handler::first_loop:
+      co_return co_await context.call(kFirstLoop, question);
     case Handler::cluster:
-      if (!node_.has_cluster()) return by.reply(Refused{kNoCluster});
-      return pass_to({Executor::cluster});
+      if (!context.node.has_cluster()) co_return Error{kNoCluster};
+      co_return co_await context.call({Executor::cluster}, question);
     case Handler::store: {
-      const std::vector<Executor> stores = calls_.executors_of(question);
-      if (stores.empty()) return by.reply(Refused{"there is no store of that name"});
-      return pass_to(stores.front());
+      const std::vector<Executor> stores = calls.executors_of(question);
+      if (stores.empty()) co_return Error{"there is no store of that name"};
+      co_return co_await context.call(stores.front(), question);
     }
     case Handler::stream:
-      return by.reply(Refused{"only the HTTP API follows topics"});
+      break;
   }
+  co_return Error{"only the HTTP API follows topics"};
 }
 
 void Dispatcher::tick() {
   status_.tick();
-  own_.tick();
-  calls_.tick();
+  std::erase_if(shared_.clients, [](const auto& one) { return !one->tick(); });
   const std::uint64_t now_us = node_.monotonic_us();
   forget_requests(now_us - std::min(now_us, kForgetUs));
+  calls_.tick();
   write_journal();
 }
 
@@ -156,8 +165,13 @@ void Dispatcher::stop() {
   host_.journal().end_sums();
   host_.journal().add({journal::Kind::node, "it stops serving"}, node_.wall_ms());
   write_journal();
-  is_stopped_ = true;
-  own_.stop();
+  shared_.is_stopped = true;
+  shared_.clients.clear();
+}
+
+Ready Dispatcher::take_ready() {
+  running_.remove_if([](const Async<>& one) { return one.has_ended(); });
+  return std::exchange(ready_, {});
 }
 
 void Dispatcher::forget_requests(std::uint64_t before_us) {
@@ -174,7 +188,7 @@ void Dispatcher::on_journal_written(bool is_stored) {
 }
 
 void Dispatcher::write_journal() {
-  if (is_stopped_ || !node_.state().has_loops()) return;
+  if (shared_.is_stopped || !node_.state().has_loops()) return;
   if (journal::Batch batch = host_.journal().take(); !batch.empty())
     ready_.journal = std::move(batch);
 }

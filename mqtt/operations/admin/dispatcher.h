@@ -10,6 +10,7 @@
 #pragma once
 
 #include <cstdint>
+#include <list>
 #include <map>
 #include <optional>
 #include <string>
@@ -17,11 +18,9 @@
 #include <utility>
 
 #include "mqtt/operations/admin/audit_log.h"
-#include "mqtt/operations/admin/calls.h"
+#include "mqtt/operations/admin/context.h"
 #include "mqtt/operations/admin/operations/clients.h"
-#include "mqtt/operations/admin/own_operations.h"
 #include "mqtt/operations/admin/set_up_room.h"
-#include "mqtt/operations/admin/status_rounds.h"
 
 namespace skald::admin {
 
@@ -46,13 +45,14 @@ class Dispatcher {
   void on_frame(NodeId from, std::string_view frame);
   void on_peer(NodeId node, bool is_connected) { calls_.on_peer(node, is_connected); }
   void not_sent(NodeId to) { calls_.not_sent(to); }
+  void wake() { calls_.wake(); }
   /// Call it once a second.
   void tick();
   /// Gives up all requests, and writes the journal for the last time. While the node hands over its
   /// ranges and clients, the dispatcher still answers other nodes.
   void stop();
 
-  Ready take_ready() { return std::exchange(ready_, {}); }
+  Ready take_ready();
 
  private:
   struct Request {
@@ -64,9 +64,9 @@ class Dispatcher {
 
   Reply open(Request request);
   void hear_question(NodeId from, std::uint64_t number, std::string_view bytes);
-  Status check(Question& question, const Requester& by);
-  void dispatch(Result<Question> question, const Requester& by);
-  void execute(Question question, const Requester& by);
+  Status check(Context& context);
+  Async<> serve(Context context, bool plans, Reply reply);
+  Async<Answer> answer(Context& context, bool plans);
   void forget_requests(std::uint64_t before_us);
   void write_journal();
   bool is_edge() const { return node_.options().node.role == config::NodeRole::edge; }
@@ -77,11 +77,12 @@ class Dispatcher {
   AuditLog audit_{node_, host_.journal(), ready_.audit_lines};
   std::map<std::uint64_t, Request> requests_;
   std::uint64_t last_request_ = 0;
-  bool is_stopped_ = false;
   SetUpRoom set_up_room_;
   Calls calls_;
   StatusRounds status_{node_, host_, ready_};
-  OwnOperations own_{node_, host_, calls_, status_};
+  Shared shared_{host_, calls_, status_};
+  // Each runs to its end, also if its request is forgotten. Last, because they use the others.
+  std::list<Async<>> running_;
 };
 
 }  // namespace skald::admin

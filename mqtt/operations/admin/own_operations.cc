@@ -1,12 +1,13 @@
 #include "mqtt/operations/admin/own_operations.h"
 
+#include <absl/cleanup/cleanup.h>
+
 #include <utility>
 
 #include "config/base/duration.h"
 #include "config/base/release.h"
 #include "mqtt/access/records/cost.h"
 #include "mqtt/access/records/notes.h"
-#include "mqtt/access/records/state.h"
 #include "mqtt/connectors/bridge/local_session.h"
 #include "mqtt/operations/admin/bridge_changes.h"
 #include "mqtt/operations/admin/cluster_commands.h"
@@ -14,8 +15,9 @@
 #include "mqtt/operations/admin/known_tenants.h"
 #include "mqtt/operations/admin/operations/accounts.h"
 #include "mqtt/operations/admin/operations/catalog.h"
-#include "mqtt/operations/admin/operations/trial.h"
+#include "mqtt/operations/admin/plans/plans.h"
 #include "mqtt/operations/admin/shared_users.h"
+#include "mqtt/operations/admin/steps.h"
 #include "mqtt/operations/admin/tenant_limits.h"
 #include "mqtt/operations/problems/mutes.h"
 
@@ -23,353 +25,272 @@ namespace skald::admin {
 
 namespace {
 
-constexpr Executor kFirstLoop{Executor::loop, 0};
 const Executor kDist = Executor::of(StoreKind::dist);
-
-}  // namespace
-
-bool may_be_tenant(const std::string& name) { return name.empty() || auth::is_tenant_name(name); }
-
-Answer hash_of_password(Question command, const Node& node) {
-  UserFields& user = *with_password(command);
-  const Status hashed = hash_password(user, [&node] { return node.random(); });
-  return hashed ? Answer(Done{user.hash}) : Refused{hashed.error().message};
-}
 
 // -- the node and its problems
 
-template <>
-void OwnOperations::handle(ShowStatus&, const Requester& by) {
-  status_.ask(by.reply);
+Async<Answer> handle(const ShowStatus&, Context& context) {
+  return answer_from([&](Reply reply) { context.shared.status.ask(std::move(reply)); });
 }
 
-template <>
-void OwnOperations::handle(CheckHealth& question, const Requester& by) {
-  std::string why = !question.live ? why_not_ready(node_) : is_alive(node_) ? "" : kPartIsSilent;
+Async<Answer> handle(const CheckHealth& question, Context& context) {
+  const Node& node = context.node;
+  std::string why = !question.live ? why_not_ready(node) : is_alive(node) ? "" : kPartIsSilent;
   if (why.empty()) {
-    const auto worst = ListProblems{.limit = 1}.answer(host_.problems()).problems;
+    const auto worst = ListProblems{.limit = 1}.answer(context.shared.host.problems()).problems;
     const bool is_fine = question.live || worst.empty() || !worst.front().alarms();
-    return by.reply(Done{is_fine ? "ok" : "ready, but " + line_of(worst.front())});
+    co_return Done{is_fine ? "ok" : "ready, but " + line_of(worst.front())};
   }
   why.pop_back();
-  by.reply(Refused{std::move(why)});
+  co_return Error{std::move(why)};
 }
 
-template <>
-void OwnOperations::handle(ListProblems& question, const Requester& by) {
-  by.reply(question.answer(host_.problems()));
+Async<Answer> handle(const ListProblems& question, Context& context) {
+  co_return question.answer(context.shared.host.problems());
 }
 
-template <>
-void OwnOperations::handle(ExplainProblem& question, const Requester& by) {
-  by.reply(question.answer());
-}
+Async<Answer> handle(const ExplainProblem& question, Context&) { co_return question.answer(); }
 
-template <>
-void OwnOperations::handle(ListKeys& question, const Requester& by) {
-  by.reply(question.answer());
-}
+Async<Answer> handle(const ListKeys& question, Context&) { co_return question.answer(); }
 
 /// 0 seconds end the mute.
-void OwnOperations::mute(const SomeProblems& which, std::uint32_t seconds, const Reply& reply) {
-  const std::uint64_t now_ms = node_.now_ms();
+Async<Answer> mute(const SomeProblems& which, std::uint32_t seconds, const Context& context) {
+  const Node& node = context.node;
+  const std::uint64_t now_ms = node.now_ms();
   const std::uint64_t until_ms = seconds == 0 ? 0 : now_ms + 1000ULL * seconds;
-  auto changes = problem::mute(*node_.records(),
-                               {problem::find_kind(which.kind)->kind, which.tenant, which.subject},
-                               until_ms, now_ms);
-  if (!changes) return reply(Refused{changes.error().message});
+  const records::Changes changes = co_await problem::mute(
+      *node.records(), {problem::find_kind(which.kind)->kind, which.tenant, which.subject},
+      until_ms, now_ms);
+  if (!changes.empty()) co_await context.commit(changes);
   const std::string subject = which.subject.empty() ? "" : " " + config::quoted(which.subject);
   const std::string state =
       seconds == 0 ? "no longer muted"
-                   : "muted until " + time_text(node_.wall_time().of(until_ms)) + " UTC";
-  calls_.commit(std::move(*changes), Done{which.kind + subject + " is " + state}, reply);
+                   : "muted until " + time_text(node.wall_time().of(until_ms)) + " UTC";
+  co_return Done{which.kind + subject + " is " + state};
 }
 
-template <>
-void OwnOperations::handle(MuteProblem& command, const Requester& by) {
-  mute(command, *seconds_in(command.duration), by.reply);
+Async<Answer> handle(const MuteProblem& command, Context& context) {
+  return mute(command, *seconds_in(command.duration), context);
 }
 
-template <>
-void OwnOperations::handle(UnmuteProblem& command, const Requester& by) {
-  mute(command, 0, by.reply);
+Async<Answer> handle(const UnmuteProblem& command, Context& context) {
+  return mute(command, 0, context);
 }
 
 // -- maintenance
 
-template <>
-void OwnOperations::handle(ReloadFiles& command, const Requester& by) {
-  if (node_.state().is_leaving) return by.reply(Refused{"this node is stopping"});
-  calls_.command({Executor::process}, command, by.reply);
+Async<Answer> handle(const ReloadFiles& command, Context& context) {
+  if (context.node.state().is_leaving) co_return Error{"this node is stopping"};
+  co_return co_await context.call({Executor::process}, command);
 }
 
-template <>
-void OwnOperations::handle(OpenConsole& command, const Requester& by) {
-  calls_.command({Executor::process}, command, by.reply);
+Async<Answer> handle(const OpenConsole& command, Context& context) {
+  return context.call({Executor::process}, command);
 }
 
-template <>
-void OwnOperations::handle(RaiseLevel& command, const Requester& by) {
-  const auto judged = [this, command, reply = by.reply](Answer verdict) {
-    if (!verdict.is<LevelMayRise>()) return reply(std::move(verdict));
-    // The first loop stores this, too, but perhaps not before the raise.
-    const auth::DirectoryRef users = node_.users();
-    records::Changes kept;
-    users->default_roles().store(*users->records(), kept);
-    const auto raise = [this, command, reply](const Answer& stored) {
-      if (!stored.is<Done>()) return reply(stored);
-      calls_.command(kDist, command, reply);
-    };
-    kept.empty() ? raise(Done{}) : calls_.commit(std::move(kept), Done{}, raise);
-  };
-  if (!node_.has_cluster()) return judged(host_.judge_level(command.to));
-  calls_.command({Executor::cluster}, command, judged);
+Async<Answer> handle(const RaiseLevel& command, Context& context) {
+  const Answer verdict = co_await judge_level(command, context);
+  if (!verdict.is<LevelMayRise>()) co_return verdict;
+  // The first loop stores this, too, but perhaps not before the raise.
+  const auth::DirectoryRef users = context.node.users();
+  records::Changes kept;
+  users->default_roles().store(*users->records(), kept);
+  if (!kept.empty()) co_await context.commit(kept);
+  co_return co_await context.call(kDist, command);
 }
 
-template <>
-void OwnOperations::handle(Scrub&, const Requester& by) {
-  if (node_.options().node.data_dir.empty())
-    return by.reply(Refused{"this node has no data directory"});
-  by.reply(ScrubBegun{node_.wall_time().of(host_.begin_scrub())});
+Async<Answer> handle(const Scrub&, Context& context) {
+  if (context.node.options().node.data_dir.empty())
+    co_return Error{"this node has no data directory"};
+  co_return ScrubBegun{context.node.wall_time().of(context.shared.host.begin_scrub())};
 }
 
-template <>
-void OwnOperations::handle(ConfirmSalvage&, const Requester& by) {
-  if (std::ranges::any_of(host_.problems().problems(), [](const problem::Problem& one) {
-        return one.key.kind == problem::Kind::data_missing;
-      }))
-    return calls_.commit({records::note(records::own_data_key(), 1)},
-                         Done{"backups go on with the new data, and the earlier ones stay"},
-                         by.reply);
-  if (!records::is_unconfirmed(*node_.records()))
-    return by.reply(Done{"nothing waits to be confirmed"});
-  calls_.commit({{records::unconfirmed_key()}}, Done{"all clients and tokens are admitted again"},
-                by.reply);
+Async<Answer> handle(const ConfirmSalvage&, Context& context) {
+  const bool is_missing = std::ranges::any_of(
+      context.shared.host.problems().problems(),
+      [](const problem::Problem& one) { return one.key.kind == problem::Kind::data_missing; });
+  if (!is_missing && !records::is_unconfirmed(*context.node.records()))
+    co_return Done{"nothing waits to be confirmed"};
+  const records::Changes changes{is_missing ? records::note(records::own_data_key(), 1)
+                                            : records::Change{records::unconfirmed_key()}};
+  co_await context.commit(changes);
+  co_return Done{is_missing ? "backups go on with the new data, and the earlier ones stay"
+                            : "all clients and tokens are admitted again"};
 }
 
-template <>
-void OwnOperations::handle(SinkCommand& command, const Requester& by) {
-  if (command.action == "skip") return calls_.gather(SkipBlockingMessage{command.name}, by.reply);
-  if (calls_.is_open(sink_test_)) return by.reply(Refused{"another test of a sink is under way"});
-  sink_test_ = calls_.command({Executor::process}, command, by.reply);
+Async<Answer> handle(const SinkCommand& command, Context& context) {
+  if (command.action == "skip") co_return co_await context.run(SkipBlockingMessage{command.name});
+  if (std::exchange(context.shared.tests_sink, true))
+    co_return Error{"another test of a sink is under way"};
+  const absl::Cleanup end = [&context] { context.shared.tests_sink = false; };
+  co_return co_await context.call({Executor::process}, command);
 }
 
-template <>
-void OwnOperations::handle(TestLogin& command, const Requester& by) {
-  calls_.command({Executor::hasher}, command, by.reply);
+Async<Answer> handle(const TestLogin& command, Context& context) {
+  return context.call({Executor::hasher}, command);
 }
 
-template <>
-void OwnOperations::handle(ShowChart& question, const Requester& by) {
-  calls_.command(kFirstLoop, question, [this, question, reply = by.reply](Answer found) {
-    if (!found.is<ChartMessages>()) return reply(std::move(found));
-    calls_.command({Executor::charts}, DrawChart{question, std::move(found.get<ChartMessages>())},
-                   reply);
+Async<Answer> handle(const ShowChart& question, Context& context) {
+  Answer found = co_await context.call(kFirstLoop, question);
+  co_await context.offload(Executor::charts, [&] {
+    found = draw_chart(question, found.get<ChartMessages>());
+    return Status();
   });
+  co_return found;
 }
 
 // -- through own clients
 
-/// True if an own client may connect to the tenant. Otherwise refuses the request.
-bool OwnOperations::admits(const std::string& tenant, const Reply& reply) const {
-  const Status known = is_stopped_             ? Error{"this node is stopping"}
-                       : may_be_tenant(tenant) ? check_tenant_may_exist(tenant, node_)
-                                               : Error{"invalid tenant name"};
-  if (!known) reply(Refused{known.error().message});
-  return known.ok();
+Async<Answer> handle(const OpenClient&, Context&) {
+  co_return Error{"this needs a tenant, and a program on the node's own machine"};
 }
 
-template <>
-void OwnOperations::handle(OpenClient&, const Requester& by) {
-  by.reply(Refused{"this needs a tenant, and a program on the node's own machine"});
-}
-
-void OwnOperations::end_session(const ClientName& name, bool is_known, const Reply& reply) {
-  if (!admits(name.tenant, reply)) return;
-  const auto done = [name, is_known, reply](const Result<std::string>& text) {
-    if (!text) return reply(Refused{text.error().message});
-    if (is_known) return reply(Done{*text});
-    reply(Refused{"there is no session " + config::quoted(name.id) + " in the tenant " +
-                  name.tenant});
-  };
-  const std::string note(is_only_emptied(name, node_) ? bridge::kReleaseNote : "");
-  clients_.push_back(std::make_unique<client::OperatorClient>(
-      host_.streams(), name.tenant, client::OperatorTask::EndSession{name.id, note}, done));
-}
-
-template <>
-void OwnOperations::handle(EndSession& command, const Requester& by) {
+Async<Answer> handle(const EndSession& command, Context& context) {
+  const ClientName& name = command.name;
   // The look-up only chooses the answer. It misses a session whose range has no leader just now.
-  const auto looked_up = [this, name = command.name, reply = by.reply](const Answer& found) {
-    const auto* detail = found.get_if<ClientDetail>();
-    end_session(name, detail == nullptr || !detail->client.empty() || !detail->scope.silent.empty(),
-                reply);
-  };
-  calls_.gather(ShowClient{command.name, {}, 1}, looked_up);
+  const Result<ClientDetail> found = co_await attempt(context.ask(ShowClient{name, {}, 1}));
+  Shared& shared = context.shared;
+  if (shared.is_stopped) co_return Error{"this node is stopping"};
+  if (!may_be_tenant(name.tenant)) co_return Error{"invalid tenant name"};
+  co_await check_tenant_may_exist(name.tenant, context.node);
+  const std::string note(is_only_emptied(name, context.node) ? bridge::kReleaseNote : "");
+  const Answer done = co_await answer_from([&](const Reply& reply) {
+    shared.clients.push_back(std::make_unique<client::OperatorClient>(
+        shared.host.streams(), name.tenant, client::OperatorTask::EndSession{name.id, note},
+        [reply](const Result<std::string>& text) {
+          text ? reply(Done{*text}) : reply(Refused{text.error().message});
+        }));
+  });
+  if (!found || !found->client.empty() || !found->scope.silent.empty()) co_return done;
+  co_return Error{"there is no session " + config::quoted(name.id) + " in the tenant " +
+                  name.tenant};
 }
 
 // -- for many clients
 
-template <>
-void OwnOperations::handle(EraseData& command, const Requester& by) {
-  command.is_by_tenant = !by.tenant.empty();
+Async<Answer> handle(EraseData command, Context& context) {
+  command.is_by_tenant = !context.tenant.empty();
   // Below that level, the search on another node would not learn what it must spare.
-  if (command.is_by_tenant && node_.has_cluster() &&
-      !allows(node_.level(), Feature::tenant_erasure))
-    return by.reply(Refused{rule_of(Feature::tenant_erasure).refusal});
-  calls_.command(kDist, command, [this, command, reply = by.reply](const Answer& found) {
-    const auto* done = found.get_if<Erased>();
-    if (done == nullptr || done->more || done->dry_run) return reply(found);
-    calls_.gather(ForgetClients{done->tenant, done->clients, command.user, command.filters,
-                                command.is_by_tenant},
-                  [reply, found](const Answer&) { reply(found); });
-  });
+  if (command.is_by_tenant && context.node.has_cluster() &&
+      !allows(context.node.level(), Feature::tenant_erasure))
+    co_return Error{rule_of(Feature::tenant_erasure).refusal};
+  const Answer found = co_await context.call(kDist, command);
+  if (const auto* done = found.get_if<Erased>(); done && !done->more && !done->dry_run) {
+    const ForgetClients forget{done->tenant, done->clients, command.user, command.filters,
+                               command.is_by_tenant};
+    std::ignore = co_await attempt(context.run(forget));
+  }
+  co_return found;
 }
 
-template <>
-void OwnOperations::handle(PurgeTenant& command, const Requester& by) {
-  if (!command.dry_run) calls_.gather(ForgetClients{command.tenant}, [](const Answer&) {});
-  calls_.command(kDist, command, by.reply);
+Async<Answer> handle(const PurgeTenant& command, Context& context) {
+  if (!command.dry_run)
+    context.shared.calls.gather(ForgetClients{command.tenant}, [](const Answer&) {});
+  return context.call(kDist, command);
 }
 
 /// Looks up the next clients of a command to many, and passes it to the first loop.
 template <class Command>
-void OwnOperations::with_next_clients(Command command, const Reply& reply) {
-  calls_.gather(command.next_clients(), [this, command, reply](const Answer& found) mutable {
-    const auto sum = expect<ReceiptSum>(found);
-    const Status taken = sum ? command.take(*sum) : sum.error();
-    if (!taken) return reply(Refused{taken.error().message});
-    calls_.command(kFirstLoop, std::move(command), reply);
-  });
+Async<Answer> with_next_clients(Command command, const Context& context) {
+  co_await command.take(co_await context.ask(command.next_clients()));
+  co_return co_await context.call(kFirstLoop, std::move(command));
 }
 
-template <>
-void OwnOperations::handle(SendToMany& command, const Requester& by) {
-  if (!command.prefix.empty()) return with_next_clients(command, by.reply);
-  calls_.command(kFirstLoop, command, by.reply);
+Async<Answer> handle(const SendToMany& command, Context& context) {
+  if (!command.prefix.empty()) return with_next_clients(command, context);
+  return context.call(kFirstLoop, command);
 }
 
-template <>
-void OwnOperations::handle(CancelForAll& command, const Requester& by) {
-  with_next_clients(command, by.reply);
+Async<Answer> handle(const CancelForAll& command, Context& context) {
+  return with_next_clients(command, context);
 }
 
 // -- records
 
-template <>
-void OwnOperations::handle(SetLimit& command, const Requester& by) {
-  const std::string name = tenant::record_name(command.tenant, command.name);
+Async<Answer> handle(const SetLimit& command, Context& context) {
+  const std::string key =
+      records::key_of(records::Kind::limit, tenant::record_name(command.tenant, command.name));
+  records::Changes changes{{key, command.value}};
+  if (!command.seen.empty()) {
+    changes.front().expected = context.node.records()->find(key);
+    co_await change_of(command, context.node);  // again, because the plan has taken time
+  }
+  co_await context.commit(changes);
+  const bool is_obeyed = co_await context.await_nodes();
   const std::string now =
       command.value.empty() ? "again what the configuration says" : command.value + " on all nodes";
-  calls_.commit({{records::key_of(records::Kind::limit, name), command.value}},
-                Done{command.name + " of the tenant " + command.tenant + " is " + now}, by.reply);
+  co_return Done{command.name + " of the tenant " + command.tenant + " is " + now +
+                 (is_obeyed ? "" : std::string("; ") + kNotObeyedYet)};
 }
 
-/// Calls `use` with the accounts as they are now.
-static auto with_accounts(const Node& node, const std::string& tenant, auto use) {
-  const setup::RulesRef files = node.rules();
-  const auth::DirectoryRef users = files->users->with(node.records());
-  return use(Accounts{*users, *files->options, node.now_ms(), node.wall_time(), node.level(),
-                      tenant, [&node] { return node.random(); }, node.state().clock_in_doubt});
-}
-
-/// Holds the room for the changes of a tenant's token until `by` is answered. Only new users need a
+/// Holds the room for the changes of a tenant's token while the result lives. Only new users need a
 /// part of the tenant's share: bans and changes may use its allowance, and taking away needs none.
-Status OwnOperations::reserve_records(const Question& command, const records::Changes& changes,
-                                      Requester& by) {
+Result<std::shared_ptr<const tenant::Amount>> reserve_records(const records::Changes& changes,
+                                                              const Context& context) {
+  const Question& command = context.command;
   const auto* const change = command.get_if<ChangeUser>();
   const bool takes_away = command.is<DeleteUser>() ||
                           (change != nullptr && change->roles == "-" && change->keep_old.empty() &&
                            (change->client_id + change->hash + change->certificate).empty() &&
                            !change->generate && !change->access_token);
-  if (by.tenant.empty() || takes_away) return {};
-  const auto growth =
-      std::make_shared<const tenant::Amount>(records::growth_by(changes, *node_.records()));
-  if (*growth == tenant::Amount{}) return {};
-  std::erase_if(reserved_, [](const auto& one) { return one.second.expired(); });
+  const auto growth = std::make_shared<const tenant::Amount>(
+      context.tenant.empty() || takes_away ? tenant::Amount{}
+                                           : records::growth_by(changes, *context.node.records()));
+  if (*growth == tenant::Amount{}) return growth;
+  auto& reserved = context.shared.reserved;
+  std::erase_if(reserved, [](const auto& one) { return one.second.expired(); });
   tenant::Amount wanted = *growth;
-  for (auto [at, end] = reserved_.equal_range(by.tenant); at != end; ++at)
+  for (auto [at, end] = reserved.equal_range(context.tenant); at != end; ++at)
     wanted += *at->second.lock();
-  const tenant::Room room = node_.budgets().room(by.tenant, tenant::Place::everywhere);
+  const tenant::Room room = context.node.budgets().room(context.tenant, tenant::Place::everywhere);
   const bool adds_users = command.is<AddUser>() || command.is<ImportUsers>();
   if (!wanted.fits(adds_users ? room.share : room.share + room.allowance)) {
-    return Error{"the tenant " + by.tenant +
+    return Error{"the tenant " + context.tenant +
                  " has no room for this in its share of disk or memory (node.queue_memory_bytes); "
                  "see `usage`"};
   }
-  reserved_.emplace(by.tenant, growth);
-  by.reply = [held = growth, reply = by.reply](Answer answer) { reply(std::move(answer)); };
-  return {};
+  reserved.emplace(context.tenant, growth);
+  return growth;
 }
 
-void OwnOperations::use_records(Question question, const Requester& by) {
-  if (with_password(question) != nullptr) {
-    calls_.command({Executor::hasher}, question, [this, question, by](const Answer& hash) mutable {
-      if (!hash.is<Done>()) return by.reply(hash);
-      UserFields& user = *with_password(question);
-      user.hash = hash.get<Done>().text;
-      user.password.clear();
-      use_records(std::move(question), by);
-    });
-    return;
-  }
-  with_accounts(node_, by.tenant, [&](const Accounts& accounts) {
-    if (auto listed = list_accounts(question, accounts)) return by.reply(std::move(*listed));
-    records::Changes changes;
-    Answer done = edit_accounts(question, accounts, changes);
-    if (done.is<Refused>()) return by.reply(std::move(done));
-    Requester advised = by;
-    advised.reply = advising_on_shared_users(calls_, question, changes, by.reply);
-    if (const Status room = reserve_records(question, changes, advised); !room)
-      return by.reply(Refused{room.error().message});
-    const auto commit = [this, question, changes, done, tenant = by.tenant,
-                         version = records::version_of(*node_.records())](Reply reply) mutable {
-      // The trial takes time, in which a user may have got the role that this deletes.
-      if (version != records::version_of(*node_.records())) {
-        Answer again = with_accounts(node_, tenant, [&question](const Accounts& now) {
-          records::Changes unused;
-          return edit_accounts(question, now, unused);
-        });
-        if (again.is<Refused>()) return reply(std::move(again));
-      }
-      calls_.commit(changes, done, std::move(reply));
-    };
-    add_losses(plan_of(changes, accounts), planning(question, advised, commit).trying(changes));
+}  // namespace
+
+bool may_be_tenant(const std::string& name) { return name.empty() || auth::is_tenant_name(name); }
+
+Async<Answer> run_own(Context& context) {
+  std::optional<Async<Answer>> running;
+  with_operation(context.command, [&]<class Q>(const Q& one) {
+    if constexpr (Q::kInfo.handler.way == Handler::admin) running.emplace(handle(one, context));
   });
+  return std::move(*running);
 }
 
-Planning OwnOperations::planning(const Question& command, const Requester& by,
-                                 std::function<void(Reply)> execute) {
-  const auto planned = [consent = command.consent, reply = by.reply,
-                        is_confined = !by.tenant.empty(),
-                        execute = std::move(execute)](Result<Differences> plan) {
-    if (!plan) return reply(Refused{plan.error().message});
-    if (is_confined) hide_nodes(*plan);
-    if (auto answer = answer_instead(*plan, consent)) return reply(std::move(*answer));
-    const auto effects = std::make_shared<std::vector<Difference>>(std::move(plan->differences));
-    execute([reply, effects, gaps = gaps_in(*plan)](Answer answer) {
-      if (auto* done = answer.get_if<Done>()) done->text += gaps;
-      if (auto* saved = answer.get_if<Saved>()) saved->text += gaps;
-      if (!answer.is<Refused>()) answer.effects = effects;
-      reply(std::move(answer));
-    });
-  };
-  return {node_, host_, calls_, status_, command, by.reach, planned};
-}
-
-void OwnOperations::run(Question question, const Requester& by) {
-  with_operation(question, [&]<class Q>(Q& one) {
-    if constexpr (Q::kInfo.handler.way == Handler::admin) handle(one, by);
+Async<Answer> use_records(Context& context) {
+  const Node& node = context.node;
+  const RandomBits random = [&node] { return node.random(); };
+  if (UserFields* user = with_password(context.command))
+    co_await context.offload(Executor::hasher, [&] { return hash_password(*user, random); });
+  const setup::RulesRef files = node.rules();
+  const auth::DirectoryRef users = files->users->with(node.records());
+  const Accounts accounts{
+      *users,       *files->options, node.now_ms(), node.wall_time(),
+      node.level(), context.tenant,  random,        node.state().clock_in_doubt};
+  if (auto listed = list_accounts(context.command, accounts)) co_return std::move(*listed);
+  records::Changes changes;
+  const Answer done = edit_accounts(context.command, accounts, changes);
+  if (done.is<Refused>()) co_return done;
+  const auto room = co_await reserve_records(changes, context);
+  Differences plan = co_await with_losses(plan_of(changes, accounts), context);
+  TryOnTraffic tried;
+  tried.add(changes, *users);
+  co_await try_on_traffic(tried, plan, context);
+  Answer answer = co_await context.carry_out(std::move(plan), [&]() -> Async<Answer> {
+    if (!changes.empty()) co_await context.commit(changes);
+    if (context.command.is<DeleteTenant>()) co_await context.await_nodes();  // its limits end
+    co_return done;
   });
-}
-
-void OwnOperations::stop() {
-  is_stopped_ = true;
-  clients_.clear();
-}
-
-void OwnOperations::tick() {
-  std::erase_if(clients_, [](const auto& one) { return !one->tick(); });
+  co_await advise_on_shared_users(changes, answer, context);
+  co_return answer;
 }
 
 }  // namespace skald::admin

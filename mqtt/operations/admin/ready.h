@@ -10,6 +10,7 @@
 #include "config/base/store_kind.h"
 #include "mqtt/access/records/command.h"
 #include "mqtt/operations/admin/messages.h"
+#include "mqtt/operations/admin/operations/operation.h"
 #include "mqtt/state/journal/entry.h"
 
 namespace skald::admin {
@@ -24,9 +25,9 @@ struct Executor {
     loop,           ///< LoopQueries
     store,          ///< StoreQueries, and run_command()
     cluster,        ///< cluster_commands.h
-    hasher,         ///< a thread for hash_of_password() and try_login()
-    charts,         ///< a thread for DrawChart
-    set_up,         ///< a thread for run_set_up()
+    hasher,         ///< a thread for hashes of passwords, and try_login()
+    charts,         ///< a thread for drawing charts
+    set_up,         ///< a thread for the computations of commands about the set-up
     set_up_reader,  ///< another one for questions, so that no change waits for them
     process,        ///< for ReloadFiles, OpenConsole, and the test of a sink
   };
@@ -36,7 +37,17 @@ struct Executor {
   std::uint16_t index = 0;  ///< of the loop, or the StoreKind
 };
 
+/// A command for one of the threads: run `work`, and answer Done. The work must not run after the
+/// Dispatcher has ended.
+struct Offloaded {
+  static constexpr OperationInfo kInfo{.name = "offloaded"};
+
+  std::function<void()> work;
+};
+
 struct Ready {
+  static constexpr std::uint64_t kPauseMs = 50;
+
   struct Commit {
     records::Changes changes;
     Commanded done;  ///< pass it to Dispatcher::take() once they are in effect, or else a refusal
@@ -55,10 +66,11 @@ struct Ready {
   std::vector<std::pair<Executor, StatusWanted>> statuses;
   std::vector<Commit> commits;  ///< for the dist store
   std::vector<Frame> frames;    ///< if one cannot be sent, call Dispatcher::not_sent()
+  bool pauses = false;          ///< call Dispatcher::wake() within kPauseMs
 
   bool empty() const {
     return audit_lines.empty() && !journal && commands.empty() && parts.empty() &&
-           statuses.empty() && commits.empty() && frames.empty();
+           statuses.empty() && commits.empty() && frames.empty() && !pauses;
   }
 };
 

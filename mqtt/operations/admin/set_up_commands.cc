@@ -1,49 +1,19 @@
 #include "mqtt/operations/admin/set_up_commands.h"
 
+#include <absl/cleanup/cleanup.h>
 #include <absl/strings/str_join.h>
 
 #include "config/load.h"
 #include "config/sinks.h"
 #include "config/toml_scan.h"
-#include "mqtt/access/auth/explain.h"
-#include "mqtt/access/records/state.h"
-#include "mqtt/connectors/sink/rule_chains.h"
-#include "mqtt/operations/admin/bridge_changes.h"
-#include "mqtt/operations/admin/declared_lists.h"
-#include "mqtt/operations/admin/known_tenants.h"
 #include "mqtt/operations/admin/operations/catalog.h"
-#include "mqtt/operations/admin/planning.h"
+#include "mqtt/operations/admin/operations/descriptor.h"
+#include "mqtt/operations/admin/steps.h"
 #include "mqtt/setup/secrets.h"
+#include "mqtt/setup/tuned_limits.h"
 
 namespace skald::admin {
 namespace {
-
-/// The command of an operator that takes the step. Requires: it is about a queue or stream.
-Question command_for(const setup::Step& step) {
-  const OneStream name{step.id.tenant, step.id.name};
-  const bool is_queue = step.id.kind == setup::Kind::queue;
-  if (!step.after && is_queue) return UndeclareQueue{name.tenant, name.name};
-  if (!step.after) return DeleteStream{name};
-  const config::Options alone = config::options_with(step.id, *step.after);
-  if (is_queue) return declaration_of(alone.queues.front());
-  const config::StreamOptions& one = alone.streams.front();
-  if (!step.before) {
-    return AddStream{name,           one.filter,    one.max_bytes, one.max_age_s, one.replay_rate,
-                     one.partitions, one.key_levels};
-  }
-  return SetStream{name, std::to_string(one.max_bytes), std::to_string(one.max_age_s),
-                   std::to_string(one.replay_rate), one.filter};
-}
-
-/// The queues of the step's sink or bridge: that of its dead letters, and then the sink's own.
-setup::Definitions queues_of(const setup::Step& step) {
-  config::Options queues;
-  if (step.id.kind == setup::Kind::sink || step.id.kind == setup::Kind::bridge) {
-    queues.queues =
-        config::all_queues(config::options_with(step.id, step.after ? *step.after : *step.before));
-  }
-  return config::definitions_of(std::move(queues));
-}
 
 /// The refusal of an export that `apply` would not take.
 Error too_large(const setup::Definitions& all) {
@@ -69,363 +39,255 @@ bool is_far_larger(std::string_view text, std::string_view present) {
   return text.size() > present.size() + (4 << 20) || signs(text) > signs(present) + 50'000;
 }
 
-/// One command, from reading the cluster to its answer.
+/// Fails unless the definition has the values that the author of the edit saw.
+Status check_seen_in(const setup::State& present, const EditDefinition& edit) {
+  if (edit.seen.empty()) return {};
+  const setup::Definition shown = setup::concealed(edit.id, present.value_or(setup::Definition{}));
+  Values values;
+  for (const config::Key* key : config::keys_of(edit.id.kind)) {
+    const auto given = shown.find(key->name);
+    const config::DefinitionValue value =
+        given == shown.end() ? config::default_of(*key) : given->second;
+    values.emplace(key->name, present ? absl::StrJoin(value, "\n") : "");
+  }
+  return check_seen(edit.seen, values);
+}
+
+/// Edits a queue or stream as it is now. Fails with setup::kChangedMeanwhile if another command
+/// comes between.
+Async<Answer> edit_declared(const EditDefinition& edit, Context& context) {
+  const setup::Id& id = edit.id;
+  const Described present = co_await describe(id, context);
+  co_await check_seen_in(present.state, edit);
+  if (!present.state && edit.action == edit.set) co_return lack_of(id.section(), id.name);
+  // The range refuses to add a stream that exists with other settings.
+  const bool adds = edit.action == edit.add;
+  config::Options alone;
+  co_await config::add_table(alone, id,
+                             edit.edited(adds ? setup::Definition() : present.state.value_or({})));
+  const setup::Definition wanted = config::definitions_of(std::move(alone)).begin()->second;
+  const WriteDeclared write{{id, present.state, wanted}, adds ? 0 : present.version};
+  co_await context.check_by(kFirstLoop, write);
+  const setup::Step step{id, present.state, setup::completed(id, wanted, present.state)};
+  if (adds && step.before && step.changes() && context.is_dry_run())
+    co_return Error{"the " + id.title() + " exists with other settings"};
+  Differences plan;
+  if (!adds && step.before) co_await setup::check_fixed_keys(id, *step.before, *step.after);
+  if (!adds || !step.before) plan = co_await plan_steps({step}, context);
+  co_return co_await context.carry_out(std::move(plan),
+                                       [&] { return context.call(kFirstLoop, write); });
+}
+
+/// One operation on the whole set-up, from reading the cluster to its answer.
 class SetUpRun {
  public:
-  SetUpRun(const Node& node, BlockingCalls& calls, Consent consent)
-      : node_(node), calls_(calls), consent_(std::move(consent)) {}
+  explicit SetUpRun(Context& context) : context_(context) {}
 
-  /// The steps that are taken, also if the command has failed later.
-  const std::vector<Difference>& effects() const { return effects_; }
-
-  Result<Answer> run(const TryStep& trial) {
-    steps_ = {trial.step};
-    return answer_after(describe_steps());
+  Async<Answer> run(const ExportSetUp&) {
+    co_await read(true);
+    Exported all;
+    co_await context_.compute([&]() -> Status {
+      all.toml = exported();
+      if (all.toml.size() > config::kMaxSetUpBytes || config::scan_toml(all.toml).has_too_many)
+        return too_large(present_.definitions);
+      return {};
+    });
+    co_return std::move(all);
   }
 
-  Result<Answer> run(const ExportSetUp&) {
-    if (const Status known = read(false); !known) return known.error();
-    Exported all{exported()};
-    if (all.toml.size() > config::kMaxSetUpBytes || config::scan_toml(all.toml).has_too_many)
-      return too_large(present_.definitions);
-    return Answer(std::move(all));
-  }
-
-  Result<Answer> run(const ListDefinitions&) {
+  Async<Answer> run(const ListDefinitions&) {
     DefinitionList found;
-    for (const auto& [id, one] : setup::all_in(*node_.records())) {
-      if (id.kind != setup::Kind::sink && id.kind != setup::Kind::bridge) continue;
-      found.definitions.push_back({std::string(id.section()), id.name});
-      for (const auto& [key, value] : setup::concealed(id, one)) {
-        KeyValue& row = found.definitions.back().keys.emplace_back(KeyValue{key, value});
-        if (const config::Key* known = config::find_key(id.section(), key))
-          row.type = config::type_name(*known);
+    co_await context_.compute([&] {
+      for (const auto& [id, one] : setup::all_in(*node_.records())) {
+        if (id.kind != setup::Kind::sink && id.kind != setup::Kind::bridge) continue;
+        found.definitions.push_back({std::string(id.section()), id.name});
+        for (const auto& [key, value] : setup::concealed(id, one)) {
+          KeyValue& row = found.definitions.back().keys.emplace_back(KeyValue{key, value});
+          if (const config::Key* known = config::find_key(id.section(), key))
+            row.type = config::type_name(*known);
+        }
       }
-    }
-    return Answer(std::move(found));
+      return Status();
+    });
+    co_return std::move(found);
   }
 
-  Result<Answer> run(const DiffSetUp& diff) { return answer_after(compare(diff)); }
-
-  Result<Answer> run(const ApplySetUp& apply) {
-    const Status planned = compare(apply);
-    return planned ? carry_out(true) : planned.error();
+  Async<Answer> run(const DiffSetUp& diff) {
+    co_await compare(diff);
+    for (const auto& [tenant, line] : kept_limits_)
+      answer_.differences.push_back({"tenant", {}, tenant, "keep", {line}});
+    co_return std::move(answer_);
   }
 
-  Result<Answer> run(const EditDefinition& edit) {
-    if (const Status known = read(true); !known) return known.error();
-    const auto found = present_.definitions.find(edit.id);
-    const bool exists = found != present_.definitions.end(), adds = edit.action == edit.add;
-    if (exists == adds) {
-      return Error{adds ? "the " + edit.id.title() + " exists already; `set` changes it"
-                        : "there is no " + edit.id.title()};
+  Async<Answer> run(const ApplySetUp& apply) {
+    co_await compare(apply);
+    for (const auto& [tenant, line] : kept_limits_)
+      answer_.notes.push_back("tenant " + tenant + ": keeps " + line);
+    co_return co_await carry_out(true);
+  }
+
+  Async<Answer> run(const EditDefinition& edit) {
+    co_await read(false);
+    const setup::State present = setup::find(*present_.users->records(), edit.id);
+    co_await check_seen_in(present, edit);
+    const bool adds = edit.action == edit.add;
+    if (present.has_value() == adds) {
+      co_return Error{adds ? "the " + edit.id.title() + " exists already; `set` changes it"
+                           : "there is no " + edit.id.title()};
     }
-    const setup::Definition shown =
-        adds ? setup::Definition() : setup::concealed(edit.id, found->second);
-    const Status planned = edit.action == edit.remove ? plan({}, {edit.id})
-                                                      : plan({{edit.id, edit.edited(shown)}}, {});
-    return planned ? carry_out(adds) : planned.error();
+    if (edit.action == edit.remove) {
+      co_await plan({}, {edit.id});
+    } else {
+      setup::Definitions wanted;
+      wanted[edit.id] = edit.edited(setup::concealed(edit.id, present.value_or({})));
+      co_await plan(wanted, {});
+    }
+    co_return co_await carry_out(adds);
   }
 
  private:
-  static constexpr std::uint64_t kPollMs = 50;
-  static constexpr std::uint64_t kAwaitUs = 5'000'000;
-  /// After this time it stops counting, or answers `more`, because requests have a time limit.
-  static constexpr std::uint64_t kWorkUs = 3'000'000;
-
-  Result<Answer> answer_after(const Status& done) {
-    if (!done) return done.error();
-    return Answer(std::move(answer_));
+  Async<Answer> carry_out(bool is_whole) {
+    std::optional<Answer> instead;
+    co_await context_.compute([&] {
+      instead = answer_instead(answer_, context_.command.consent);
+      return Status();
+    });
+    if (instead) co_return std::move(*instead);
+    co_await take_steps(steps_, is_whole, present_, answer_, context_);
+    co_return std::move(answer_);
   }
 
-  Result<Answer> carry_out(bool is_whole) {
-    if (auto answer = answer_instead(answer_, consent_)) return std::move(*answer);
-    return answer_after(take_steps(is_whole));
-  }
-
-  /// Returns false if `is_done` has not become true in time.
-  bool await(const std::function<bool()>& is_done) const {
-    const std::uint64_t until_us = node_.monotonic_us() + kAwaitUs;
-    while (!is_done()) {
-      if (node_.monotonic_us() >= until_us || !calls_.pause(kPollMs)) return false;
+  /// `with_declared`: also the queues and streams, for which it asks their ranges.
+  Async<> read(bool with_declared) {
+    if (!co_await context_.until([this] { return node_.has_lease() && node_.file_outcome(); }))
+      co_return Error{"this node does not reach all ranges of its cluster; `status` tells why"};
+    if (with_declared) {
+      Result<Declared> found = Error{};
+      co_await context_.until([&]() -> Async<bool> {
+        found = co_await attempt(list_declared(false, context_));
+        co_return found.ok();
+      });
+      declared_ = co_await std::move(found);
     }
-    return true;
-  }
-
-  Status read_declared(bool only_of_sinks) {
-    Result<Declared> found = Error{};
-    await([&] { return (found = list_declared(node_, calls_, only_of_sinks)).ok(); });
-    if (!found) return found.error();
-    declared_ = std::move(*found);
-    return {};
-  }
-
-  Status read(bool only_of_sinks) {
-    if (!await([this] { return node_.has_lease() && node_.file_outcome(); }))
-      return Error{"this node does not reach all ranges of its cluster; `status` tells why"};
-    if (const Status known = read_declared(only_of_sinks); !known) return known;
-    const auto rules = node_.rules();
-    const records::TableRef table = node_.records();
-    present_ = {setup::all_in(*table), rules->users->with(table), rules->file};
-    present_.level = node_.level();
-    for (const auto& one : declared_.definitions) {
-      if (!config::is_of_a_sink(one.first.name)) present_.definitions.insert(one);
-    }
-    return {};
+    co_return co_await context_.compute([this] {
+      const auto rules = node_.rules();
+      const records::TableRef table = node_.records();
+      present_ = {setup::all_in(*table), rules->users->with(table), rules->file};
+      present_.level = node_.level();
+      for (const auto& one : declared_.definitions) {
+        if (!config::is_of_a_sink(one.first.name)) present_.definitions.insert(one);
+      }
+      return Status();
+    });
   }
 
   /// Requires: read() has succeeded.
   std::string exported() const {
     setup::Definitions shown;
     for (const auto& [id, one] : present_.definitions) shown[id] = setup::concealed(id, one);
+    setup::add_tuned_limits(shown, *present_.users->records());
     return config::toml_of(shown);
   }
 
-  /// Like read(), but fails if a token without `operate` may not have this text parsed.
-  Status read_for_reader(std::string_view text) {
-    if (const Status known = read(false); !known) return known;
-    if (!is_far_larger(text, exported())) return {};
-    return Error{
-        "without the role operate, toml may exceed the present set-up by at most 4 MiB, and by "
-        "50000 of the signs = , . [ and {"};
+  Async<> compare(const DiffSetUp& diff) {
+    // A token without `operate` may have a large text parsed only if the set-up is large, too.
+    const bool reads_first = !diff.compares_secrets;
+    if (reads_first) co_await read(true);
+    co_await context_.compute([&]() -> Status {
+      if (reads_first && is_far_larger(diff.toml, "") && is_far_larger(diff.toml, exported())) {
+        return Error{
+            "without the role operate, toml may exceed the present set-up by at most 4 MiB, and by "
+            "50000 of the signs = , . [ and {"};
+      }
+      wanted_ = config::load_definitions({diff.file, diff.toml});
+      return wanted_ ? Status() : wanted_.error();
+    });
+    if (!reads_first) co_await read(true);
+    std::vector<setup::Id> pruned;
+    co_await context_.compute([&] {
+      note_spared(diff.prune);
+      setup::Definitions& wanted = wanted_->definitions;
+      if (!diff.compares_secrets) setup::hide_secrets(present_, wanted, answer_.notes);
+      setup::keep_pauses(wanted, present_.definitions, answer_.notes);
+      kept_limits_ = setup::compare_tuned_limits(wanted, present_, answer_.notes);
+      if (diff.prune) pruned = setup::pruned_by(*wanted_, present_.definitions);
+      return Status();
+    });
+    co_return co_await plan(wanted_->definitions, pruned);
   }
 
-  Status compare(const DiffSetUp& diff) {
-    const bool reads_first = !diff.compares_secrets && is_far_larger(diff.toml, "");
-    if (const Status fits = reads_first ? read_for_reader(diff.toml) : Status(); !fits) return fits;
-    auto wanted = config::load_definitions({diff.file, diff.toml});
-    if (!wanted) return wanted.error();
-    if (const Status known = reads_first ? Status() : read(false); !known) return known;
-    if (!wanted->left_out.empty())
-      answer_.notes.push_back("left out, because each node has its own: " + wanted->left_out);
+  void note_spared(bool prunes) {
+    if (!wanted_->left_out.empty())
+      answer_.notes.push_back("left out, because each node has its own: " + wanted_->left_out);
     std::set<std::string_view> spared;
     for (const auto& [id, one] : present_.definitions) {
-      if (diff.prune && !wanted->sections.contains(id.section())) spared.insert(id.section());
+      if (prunes && !wanted_->sections.contains(id.section())) spared.insert(id.section());
     }
     if (!spared.empty())
       answer_.notes.push_back(
           "not pruned, because the file has none: " +
           absl::StrJoin(std::vector<std::string>(spared.begin(), spared.end()), ", "));
-    if (!diff.compares_secrets) setup::hide_secrets(present_, wanted->definitions, answer_.notes);
-    setup::keep_pauses(wanted->definitions, present_.definitions, answer_.notes);
-    return plan(wanted->definitions, diff.prune ? setup::pruned_by(*wanted, present_.definitions)
-                                                : std::vector<setup::Id>());
   }
 
-  Status plan(const setup::Definitions& wanted, const std::vector<setup::Id>& deleted) {
-    auto steps = setup::plan(wanted, deleted, present_);
-    if (!steps) return steps.error();
-    steps_ = std::move(*steps);
-    return describe_steps();
-  }
-
-  Status describe_steps() {
-    planned_us_ = node_.monotonic_us();
-    for (const setup::Step& step : steps_) {
-      if (!step.changes()) continue;
-      const Result<std::string> loss = loss_of(step);
-      if (!loss) return loss.error();
-      answer_.differences.push_back(effect_of(step));
-      answer_.differences.back().loss = *loss;
-      answer_.needs_yes |= !loss->empty();
-    }
-    return try_on_traffic();
-  }
-
-  /// Tries all steps together, because a right may move from one role of a client to another.
-  Status try_on_traffic() {
-    TryOnTraffic tried;
-    for (const setup::Step& step : steps_) {
-      tried.add(step.id, step.before, step.after);
-      // No client has a new role yet, so its rules do not matter.
-      if (step.id.kind == setup::Kind::role && !step.before)
-        tried.add({{records::key_of(records::Kind::role, step.id.name), "deny all #"}},
-                  *node_.users());
-    }
-    if (tried.empty()) return {};
-    const auto trial = expect<Trial>(calls_.ask(tried));
-    if (!trial) return trial.error();
-    const auto status = expect<ClusterStatus>(calls_.ask(ShowStatus{}));
-    if (!status) return status.error();
-    add_findings(tried, *trial, *status, answer_);
-    return {};
-  }
-
-  Result<std::string> loss_of(const setup::Step& step) {
-    if (step.id.holds_messages()) return setup::loss_of(step, declared_.held[step.id]);
-    if (step.id.kind == setup::Kind::sink)
-      return setup::loss_of(step, declared_.held[queues_of(step).rbegin()->first]);
-    if (step.id.kind == setup::Kind::tenant) return loss_in_tenant(step);
-    if (step.id.kind == setup::Kind::bridge) return loss_in_bridge(step, calls_);
-    if (step.id.kind != setup::Kind::role || !step.after) return std::string();
-    const std::string rules = absl::StrJoin(step.after->at("rules"), "\n");
-    for (const std::string& warning : auth::rule_warnings(rules))
-      answer_.notes.push_back(step.id.title() + ": " + warning);
-    return std::string();
-  }
-
-  Result<std::string> loss_in_tenant(const setup::Step& step) {
-    const std::string& tenant = step.id.name;
-    const bool deletes = !step.after && tenant != auth::kDefaultTenant;
-    const auto offline_s = setup::offline_s_ended_by(step);
-    if (!deletes && (!offline_s || (!step.before && !check_tenant_exists(tenant, node_))))
-      return std::string();
-    const std::string closes = deletes ? "closes its clients, and " : "";
-    Question count = PurgeTenant{{tenant, true}};
-    if (!deletes)
-      count = EndSessions{
-          {tenant, true}, {}, {}, *offline_s == 0 ? "" : std::to_string(*offline_s) + "s"};
-    while (has_time_to_count()) {
-      const auto all = expect<Deleted>(calls_.ask(count));
-      if (!all) return all.error();
-      if (all->more) continue;
-      if (!deletes && all->sessions == 0) return std::string();
-      return closes + "erases up to " + count_text(all->sessions, "session") + " and " +
-             count_text(all->messages + all->retained, "message");
-    }
-    return closes + "can erase sessions and messages, which were not counted";
-  }
-
-  bool has_time_to_count() const { return node_.monotonic_us() < planned_us_ + kWorkUs; }
-
-  Status take_steps(bool is_whole) {
-    std::size_t taken = 0;
-    const std::uint64_t until_us = node_.monotonic_us() + kWorkUs;
-    for (const setup::Step& step : steps_) {
-      answer_.more = taken > 0 && step.changes() && node_.monotonic_us() > until_us;
-      if (answer_.more) break;
-      if (const Status done = take(step, is_whole); !done) {
-        std::ignore = commit();
-        return Error{step.id.title() + ": " + done.error().message +
-                     (taken == 0 ? "" : "; `diff` shows what is still to do")};
-      }
-      if (!step.changes()) continue;
-      const Difference& effect = answer_.differences[taken++];
-      (step.id.holds_messages() ? effects_ : uncommitted_).push_back(effect);
-    }
-    answer_.differences.resize(taken);
-    if (const Status stored = commit(); !stored) return stored;
-    await_nodes();
-    for (const setup::Step& step : steps_) {
-      if (step.changes() && taken-- == 0) break;
-      if (step.changes() && step.id.kind >= setup::Kind::sink) follow_up(step);
-    }
-    return {};
-  }
-
-  Status take(const setup::Step& step, bool is_whole) {
-    const bool is_in_range = step.id.holds_messages() && step.changes();
-    if (setup::bytes_of(changes_) >= setup::kBatchBytes || (is_in_range && is_news_)) {
-      if (const Status stored = commit(); !stored) return stored;
-    }
-    if (is_in_range) {
-      await_nodes();
-      const auto done = expect<Done>(calls_.ask(command_for(step)));
-      if (!done) return done.error();
-    }
-    is_news_ |= step.changes() && !is_in_range;
-    return setup::record(step, is_whole, *present_.users->with(node_.records()), *present_.file,
-                         node_.wall_ms(), changes_);
-  }
-
-  Status commit() {
-    const Status done = changes_.empty() ? Status() : calls_.commit(std::exchange(changes_, {}));
-    if (done) effects_.insert(effects_.end(), uncommitted_.begin(), uncommitted_.end());
-    uncommitted_.clear();
-    return done;
-  }
-
-  /// Waits until all nodes obey the limits, sinks and bridges that were committed.
-  void await_nodes() {
-    if (!std::exchange(is_news_, false)) return;
-    const CountBehind question{records::revision_of(*node_.records())};
-    await([&] {
-      const auto behind = expect<Count>(calls_.ask(question));
-      return behind && behind->count == 0;
+  Async<> plan(const setup::Definitions& wanted, const std::vector<setup::Id>& deleted) {
+    co_await context_.compute([&]() -> Status {
+      auto steps = setup::plan(wanted, deleted, present_);
+      if (!steps) return steps.error();
+      steps_ = std::move(*steps);
+      return {};
     });
+    const std::vector<std::string> notes = std::move(answer_.notes);
+    answer_ = co_await plan_steps(steps_, context_, declared_);
+    answer_.notes.insert_range(answer_.notes.begin(), notes);
+    co_return {};
   }
 
-  /// Waits until a sink or bridge gets the messages that follow the answer, and tidies up.
-  void follow_up(const setup::Step& step) {
-    const auto note = [&](const std::string& text) {
-      answer_.notes.push_back(step.id.title() + ": " + text);
-    };
-    const auto options = node_.rules()->options;
-    const auto lacks = setup::lacking_in(*options);
-    if (lacks.contains(step.id)) note("this node cannot run it: " + lacks.at(step.id));
-    if (step.id.kind == setup::Kind::bridge) {
-      if (const auto ended = session_ended_by(step)) std::ignore = calls_.ask(EndSession{*ended});
-    }
-    if (step.id.kind == setup::Kind::bridge && step.after) {
-      // The empty commit returns when all other nodes have the routes, too.
-      if (!await_bridge([&] { return is_collecting(step, node_); }) || !calls_.commit({}))
-        return note("it does not collect by its topics yet; `bridges` tells why");
-      if (!step.after->contains("paused") && !await_bridge([&] { return is_up(step.id.name); }))
-        note("it is not connected yet; `bridges` tells why");
-    }
-    const setup::Definitions queues = queues_of(step);
-    const bool is_known = await([&] {
-      return read_declared(true) &&
-             (!step.after || std::ranges::includes(declared_.definitions, queues));
-    });
-    if (!is_known) return note("its queue has not followed yet; `status` tells why");
-    for (const std::string& warning : sink::warnings_of_chains(*options)) {
-      if (std::ranges::count(answer_.notes, warning) == 0) answer_.notes.push_back(warning);
-    }
-    if (step.after) return;
-    for (const auto& [id, definition] : queues) {
-      const std::uint64_t left = declared_.held[id].messages;
-      if (left == 0) std::ignore = calls_.ask(UndeclareQueue{id.tenant, id.name});
-      if (left > 0) note("the " + id.title() + " keeps " + count_text(left, "message"));
-    }
-  }
-
-  bool is_up(const std::string& bridge) {
-    const auto all = expect<Bridges>(calls_.ask(ListBridges{}));
-    return all && std::ranges::any_of(all->bridges, [&](const BridgeInfo& one) {
-             return one.name == bridge && one.up;
-           });
-  }
-
-  /// All bridges start at once, so one wait in vain is enough.
-  bool await_bridge(const std::function<bool()>& is_done) {
-    if (!awaits_bridges_) return is_done();
-    awaits_bridges_ = await(is_done);
-    return awaits_bridges_;
-  }
-
-  const Node& node_;
-  BlockingCalls& calls_;
-  const Consent consent_;
+  Context& context_;
+  const Node& node_ = context_.node;
   Declared declared_;
   setup::Present present_;
+  Result<config::DefinitionsFile> wanted_ = Error{};
+  std::vector<setup::KeptLimit> kept_limits_;
   std::vector<setup::Step> steps_;
-  records::Changes changes_;
-  std::vector<Difference> uncommitted_;  // the effects of `changes_`
-  std::vector<Difference> effects_;
   Differences answer_;
-  std::uint64_t planned_us_ = 0;
-  bool is_news_ = false;  // records have changed since await_nodes()
-  bool awaits_bridges_ = true;
 };
+
+Async<Answer> run_in_turn(Context& context) {
+  constexpr std::size_t kWaitingMax = 8;
+  constexpr std::uint64_t kWaitUs = 10'000'000;  // later, its requester might miss the answer
+  context.thread =
+      descriptor_of(context.command).is_command() ? Executor::set_up : Executor::set_up_reader;
+  std::list<const Context*>& line = context.shared.turns[*context.thread];
+  if (line.size() == kWaitingMax)
+    co_return Error{"too many commands about the set-up wait; try again"};
+  line.push_back(&context);
+  const absl::Cleanup leave = [&] { line.remove(&context); };
+  if (!co_await context.until([&] { return line.front() == &context; }, kWaitUs))
+    co_return Error{"other commands about the set-up took too long; try again"};
+  std::optional<SetUpRun> run(context);
+  std::optional<Async<Answer>> running;
+  with_operation(context.command, [&]<class Q>(const Q& one) {
+    if constexpr (Q::kInfo.handler.way == Handler::set_up) running.emplace(run->run(one));
+  });
+  Result<Answer> answer = co_await attempt(std::move(*running));
+  co_await context.compute([&run] {  // even freeing a large set-up takes long
+    run.reset();
+    return Status();
+  });
+  co_return co_await std::move(answer);
+}
 
 }  // namespace
 
-Difference effect_of(const setup::Step& step) {
-  const char* action = !step.before ? "add" : step.after ? "change" : "delete";
-  return {std::string(step.id.section()), step.id.tenant, step.id.name, action, step.lines()};
-}
-
-Answer run_set_up(const Question& command, const Node& node, BlockingCalls& calls) {
-  SetUpRun run(node, calls, command.consent);
-  Result<Answer> outcome = Error{"this is no command about the set-up"};
-  if (const auto* trial = command.get_if<TryStep>()) outcome = run.run(*trial);
-  with_operation(command, [&]<class Q>(const Q& one) {
-    if constexpr (Q::kInfo.handler.way == Handler::set_up) outcome = run.run(one);
-  });
-  Answer answer = outcome ? std::move(*outcome) : Refused{outcome.error().message};
-  answer.effects = std::make_shared<std::vector<Difference>>(run.effects());
-  return answer;
+Async<Answer> run_set_up(Context& context) {
+  const EditDefinition* const edit = edit_in(context.command);
+  if (edit == nullptr || !edit->id.holds_messages()) co_return co_await run_in_turn(context);
+  // An edit names only what it changes, so it can follow a command that came between.
+  for (int tries = 3;; --tries) {
+    Result<Answer> answer = co_await attempt(edit_declared(*edit, context));
+    if (answer || tries == 1 || answer.error().message != setup::kChangedMeanwhile)
+      co_return co_await std::move(answer);
+  }
 }
 
 Status check_is_tenants_own(const Question& command, const Node& node) {
@@ -433,17 +295,12 @@ Status check_is_tenants_own(const Question& command, const Node& node) {
   const auto take = [&id](setup::Kind kind, const auto* one) {
     if (one != nullptr) id = {kind, one->tenant, one->name.substr(one->name.rfind('/') + 1)};
   };
-  take(setup::Kind::queue, command.get_if<DeclareQueue>());
   take(setup::Kind::queue, command.get_if<UndeclareQueue>());
-  take(setup::Kind::stream, command.get_if<SetStream>());
   take(setup::Kind::stream, command.get_if<DeleteStream>());
+  if (const EditDefinition* edit = edit_in(command); edit && edit->action != edit->add)
+    id = edit->id;
   const setup::Origin origin = id ? setup::origin_in(*node.records(), *id) : setup::Origin();
-  if (!origin.is_applied && !origin.is_in_a_file()) return {};
-  const dispatch::ReceiverTries tries = node.receivers();
-  const bool is_queue = id->kind == setup::Kind::queue;
-  if (tries.routes.find(
-          id->tenant, is_queue ? queue::alias_of(id->name) : stream::alias_of(id->name)) == nullptr)
-    return {};
+  if ((!origin.is_applied && !origin.is_in_a_file()) || !is_routed(*id, node)) return {};
   return Error{"the operator's configuration declares the " + id->title()};
 }
 

@@ -1,20 +1,13 @@
-// Carries out the operations of Handler::set_up. mqtt/setup/plan.h decides; this asks for what that
-// needs, and takes its steps.
+// Carries out the operations of Handler::set_up: it turns each into steps (steps.h).
 #pragma once
 
-#include "mqtt/operations/admin/blocking_calls.h"
-#include "mqtt/operations/admin/node.h"
-#include "mqtt/operations/admin/operations/plan.h"
-#include "mqtt/setup/plan.h"
+#include "mqtt/operations/admin/context.h"
 
 namespace skald::admin {
 
-/// Without its loss.
-Difference effect_of(const setup::Step& step);
-
-/// Blocks for some seconds at most. Run only one command at a time on a node; a question may run
-/// beside it. It also answers TryStep.
-Answer run_set_up(const Question& command, const Node& node, BlockingCalls& calls);
+/// A node runs one command and one question about the whole set-up at a time. An edit of a queue or
+/// stream does not wait for those, because tenants ask for it.
+Async<Answer> run_set_up(Context& context);
 
 /// Fails if the command would change a queue or stream that a file or `apply` has defined. Those
 /// belong to the operator, so a tenant's token may not.

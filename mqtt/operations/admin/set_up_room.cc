@@ -47,18 +47,12 @@ std::size_t set_up_bytes_at_most(const Node& node) {
 }
 
 Status SetUpRoom::admit(const Question& command, const Node& node) {
-  std::string tenant, alias;
-  std::string_view filter;
-  const auto take = [&](const auto* one, const auto& alias_of) {
-    if (one == nullptr) return;
-    tenant = one->tenant;
-    alias = alias_of(one->name);
-    filter = one->filter;
-  };
-  take(command.get_if<DeclareQueue>(), queue::alias_of);
-  take(command.get_if<AddStream>(), stream::alias_of);
-  take(command.get_if<SetStream>(), stream::alias_of);
-  if (alias.empty()) return {};
+  const EditDefinition* const edit = edit_in(command);
+  if (edit == nullptr) return {};
+  const auto& [kind, tenant, name] = edit->id;
+  const std::string alias =
+      kind == setup::Kind::queue ? queue::alias_of(name) : stream::alias_of(name);
+  const std::string filter(config::text_in(edit->edited({}), "filter"));
   const dispatch::ReceiverTries tries = node.receivers();
   bool grows = true;
   if (const dist::RouteSet* routes = tries.routes.find(tenant, alias)) {

@@ -33,21 +33,17 @@ void advise(const UsersInUse& found, std::vector<std::string>& notes) {
 
 }  // namespace
 
-Reply advising_on_shared_users(Calls& calls, const Question& command,
-                               const records::Changes& changes, Reply reply) {
-  const KeepOld* keep = command.get_if<ChangeUser>();
-  if (keep == nullptr) keep = command.get_if<ImportUsers>();
-  if (keep == nullptr || keep->keep_old.empty()) return reply;
-  return [&calls, renewed = renewed_by(changes), reply = std::move(reply)](Answer answer) {
-    if (renewed.users.empty() || answer.is<Refused>()) return reply(std::move(answer));
-    calls.gather(renewed, [reply, answer](const Answer& found) mutable {
-      if (const auto* in_use = found.get_if<UsersInUse>()) {
-        advise(*in_use,
-               answer.is<Saved>() ? answer.get<Saved>().notes : answer.get<Differences>().notes);
-      }
-      reply(std::move(answer));
-    });
-  };
+Async<> advise_on_shared_users(const records::Changes& changes, Answer& answer,
+                               const Context& context) {
+  const KeepOld* keep = context.command.get_if<ChangeUser>();
+  if (keep == nullptr) keep = context.command.get_if<ImportUsers>();
+  if (keep == nullptr || keep->keep_old.empty() || answer.is<Refused>()) co_return {};
+  const FindUsersInUse renewed = renewed_by(changes);
+  if (renewed.users.empty()) co_return {};
+  if (const Result<UsersInUse> found = co_await attempt(context.ask(renewed)))
+    advise(*found,
+           answer.is<Saved>() ? answer.get<Saved>().notes : answer.get<Differences>().notes);
+  co_return {};
 }
 
 }  // namespace skald::admin

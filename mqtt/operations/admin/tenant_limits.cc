@@ -6,6 +6,7 @@
 
 #include "config/keys.h"
 #include "mqtt/operations/admin/known_tenants.h"
+#include "mqtt/operations/admin/operations/plan.h"
 
 namespace skald::admin {
 
@@ -113,7 +114,10 @@ Result<LimitChange> change_of(const SetLimit& command, const Node& node) {
                                          : tenant::limit_value(*limit, command.value);
   if (!value) return value.error();
   const tenant::Changes changes = tenant::changes_in(node.records()->all(records::Kind::limit));
-  return LimitChange{*limit, value_in(tenant::with_changes(options->tenants, changes)), *value};
+  const std::int64_t before = value_in(tenant::with_changes(options->tenants, changes));
+  const Status fresh = check_seen(command.seen, {{"value", std::to_string(before)}});
+  if (!fresh) return fresh.error();
+  return LimitChange{*limit, before, *value};
 }
 
 }  // namespace skald::admin

@@ -22,7 +22,8 @@ struct LimitChange {
   std::int64_t before = 0;
   std::int64_t after = 0;
 };
-/// Fails unless the tenant may exist, and the limit's name and value are valid.
+/// Fails unless the tenant may exist, the limit's name and value are valid, and its author has
+/// seen the present one.
 Result<LimitChange> change_of(const SetLimit& command, const Node& node);
 
 }  // namespace skald::admin

@@ -232,8 +232,9 @@ class Document {
     const bool is_stream = operation.handler.way == admin::Handler::stream;
     json_t* schema =
         is_stream ? typed("string") : schema_of(admin::Answer(operation.answer).record());
-    const bool has_plan = operation.planned_by == admin::PlannedBy::planning ||
-                          operation.planned_by == admin::PlannedBy::records;
+    const bool has_plan = operation.planned_by != admin::PlannedBy::nobody &&
+                          operation.planned_by != admin::PlannedBy::itself &&
+                          !operation.answer.is<admin::Differences>();
     if (admin::Differences plan; has_plan)
       schema = json_pack("{s:[o,o]}", "oneOf", schema, schema_of(plan));
     json_t* const types = content(is_stream ? "text/event-stream" : "application/json", schema);

@@ -271,24 +271,23 @@ class MixedWorld {
     shop_.stage.history.log("# change " + std::to_string(which));
     if (which == 0 && has_[kQueue]) {
       const queue::Settings drawn = draw_queue();
-      requests_.ask(admin::DeclareQueue{{},
-                                        "g",
-                                        "a/#",
-                                        drawn.ordered,
-                                        drawn.max_bytes,
-                                        0,
-                                        {},
-                                        drawn.max_deliveries,
-                                        drawn.dead_letters,
-                                        drawn.retry_delay_s,
-                                        drawn.ack_timeout_s,
-                                        drawn.prefetch});
+      admin::DeclareQueue declare;
+      declare.id.name = "g";
+      declare.texts = {{"filter", "a/#"}, {"dead_letters", drawn.dead_letters}};
+      declare.flags = {{"ordered", drawn.ordered}};
+      declare.numbers = {{"max_bytes", drawn.max_bytes},
+                         {"max_deliveries", drawn.max_deliveries},
+                         {"retry_delay_s", drawn.retry_delay_s},
+                         {"ack_timeout_s", drawn.ack_timeout_s},
+                         {"prefetch", drawn.prefetch}};
+      requests_.ask(declare);
     } else if (which == 1 && has_[kStream]) {
       const std::uint64_t bytes = kLeastStreamBytes << (random_.one_in(2) ? 10 : random_.below(3));
-      requests_.ask(admin::SetStream{{{}, "s"},
-                                     has_[kRetention] ? std::to_string(bytes) : "",
-                                     {},
-                                     random_.one_in(2) ? "0" : "200"});
+      admin::SetStream set;
+      set.id.name = "s";
+      set.texts = {{"max_bytes", has_[kRetention] ? std::to_string(bytes) : ""},
+                   {"replay_rate", random_.one_in(2) ? "0" : "200"}};
+      requests_.ask(set);
     } else if (which == 2 && has_[kRights]) {
       constexpr const char* kReadable[] = {"#", "#", "a/1", "other"};
       shop_.allow_only(kReadable[random_.below(std::size(kReadable))]);

@@ -61,13 +61,7 @@ std::unique_ptr<MqttCluster> MqttCluster::blank_twin() {
 
 bool MqttCluster::run_until(const std::function<bool()>& is_done, Micros most) {
   for (const Micros end = scheduler_.now() + most; !is_done();) {
-    if (!threads.empty() && !std::exchange(is_in_thread_, true)) {
-      threads.front()();
-      threads.pop_front();
-      is_in_thread_ = false;
-    } else if (!scheduler_.step(end)) {
-      return false;
-    }
+    if (!scheduler_.step(end)) return false;
   }
   return true;
 }

@@ -155,8 +155,6 @@ struct MqttCluster {
   bool run_until(const std::function<bool()>& is_done, Micros most);
 
   MqttLinks links;
-  /// The work of threads that block. run_until() runs one at a time, outside of any event.
-  std::deque<std::function<void()>> threads;
   std::vector<std::unique_ptr<MqttNode>> nodes;  // node n is at index n - 1
   std::vector<std::string> seeds;   // seed addresses, which are the same for every node
   std::uint64_t first_process = 0;  // tells the processes of twin clusters apart
@@ -166,7 +164,6 @@ struct MqttCluster {
   Scheduler& scheduler_;
   Trace& trace_;
   Random random_;
-  bool is_in_thread_ = false;
 };
 
 /// The contents of a data directory's metadata files (kv/store/data_directory.h).

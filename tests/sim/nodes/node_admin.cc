@@ -7,9 +7,9 @@
 #include "mqtt/operations/admin/login_trial.h"
 #include "mqtt/operations/admin/loop/loop_queries.h"
 #include "mqtt/operations/admin/operations/admin_codec.h"
-#include "mqtt/operations/admin/operations/chart.h"
 #include "mqtt/operations/admin/operations/descriptor.h"
-#include "mqtt/operations/admin/set_up_commands.h"
+#include "mqtt/operations/admin/operations/maintenance.h"
+#include "mqtt/operations/admin/operations/permissions.h"
 #include "mqtt/operations/admin/store/store_commands.h"
 #include "tests/sim/nodes/node_control.h"
 #include "tests/sim/nodes/node_monitor.h"
@@ -64,37 +64,6 @@ class MqttNode::Admin::OwnStream final : public client::Stream, private MqttClie
   bool is_closed_ = false;
   bool has_ended_ = false;  // read() has reached the end
   const std::uint64_t socket_;
-};
-
-/// Its calls run the simulation while they block (MqttCluster::run_until()).
-class MqttNode::Admin::SetUpThread final : public admin::BlockingCalls {
- public:
-  explicit SetUpThread(MqttNode& node) : node_(node) {}
-
-  Result<admin::Answer> ask(const admin::Question& question) override {
-    return await([&](const admin::Reply& reply) {
-      node_.ask(question, {admin::Origin::own_thread, "a change of the set-up"}, reply);
-    });
-  }
-  Status commit(records::Changes changes) override {
-    const auto done = admin::expect<admin::Done>(await([&](const admin::Reply& reply) {
-      node_.admin_->commit(std::move(changes), admin::Done{}, reply);
-    }));
-    return done ? Status() : done.error();
-  }
-  bool pause(std::uint64_t ms) override {
-    return !node_.cluster_.run_until([this] { return has_ended(); }, ms * kMillisecond);
-  }
-  bool has_ended() const { return process_ != node_.process_ || epochs_ != node_.epochs_; }
-
- private:
-  Result<admin::Answer> await(const std::function<void(const admin::Reply&)>& begin) {
-    return has_ended() ? Error{"the node does not answer"} : node_.await_answer(begin);
-  }
-
-  MqttNode& node_;
-  const std::uint64_t process_ = node_.process_;
-  const Actor epochs_ = node_.epochs_;
 };
 
 // -- requests
@@ -204,6 +173,9 @@ void MqttNode::Admin::carry_out() {
              });
     }
     for (const auto& [to, frame] : ready.frames) send(to, frame);
+    if (ready.pauses)
+      node_.after(admin::Ready::kPauseMs * kMillisecond,
+                  [this] { tell(&admin::Dispatcher::wake); });
   }
 }
 
@@ -232,16 +204,12 @@ void MqttNode::Admin::run(admin::Executor by, const admin::OperatorCommand& want
         return reply(admin::try_login(*test, *node_.users_->with(node_.records_),
                                       node_.options_.config.listeners, view_.now_ms(),
                                       node_.ask_database));
-      return reply(admin::hash_of_password(command, view_));
+      [[fallthrough]];
     case admin::Executor::charts:
-      return reply(command.get<admin::DrawChart>().answer());
     case admin::Executor::set_up:
     case admin::Executor::set_up_reader:
-      return node_.cluster_.threads.push_back(
-          [&view = view_, command, reply, thread = SetUpThread(node_)]() mutable {
-            const admin::Answer answer = admin::run_set_up(command, view, thread);
-            if (!thread.has_ended()) reply(answer);
-          });
+      command.get<admin::Offloaded>().work();
+      return reply(admin::Done{});
     case admin::Executor::process:
       return command.is<admin::ReloadFiles>() ? node_.reload(reply) : reply(kNoProcess);
   }

@@ -30,7 +30,6 @@ class MqttNode::Admin final : private admin::Host, private client::Streams {
 
  private:
   class OwnStream;
-  class SetUpThread;
 
   // admin::Host
   problem::Watch& problems() const override;

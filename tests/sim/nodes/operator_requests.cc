@@ -32,9 +32,7 @@ void OperatorRequests::ask(admin::Question question, const admin::Reply& reply) 
 
 void OperatorRequests::ask_any_question(const std::string& client) {
   const auto is_question = [](const admin::Descriptor& one) {
-    // Those of the set-up block a thread, which would stop the world's clients.
-    return (one.role == config::Role::read || one.role == config::Role::watch) &&
-           one.handler.way != admin::Handler::set_up;
+    return one.role == config::Role::read || one.role == config::Role::watch;
   };
   const admin::Descriptor* operation = nullptr;
   while (operation == nullptr || !is_question(*operation))
@@ -88,7 +86,6 @@ void OperatorRequests::change_a_range() {
 }
 
 std::size_t OperatorRequests::check_open() {
-  shop_.cluster.run_until([this] { return shop_.cluster.threads.empty(); }, 0);
   constexpr Micros kLongest = 50 * kSecond;  // `skald ctl` gives up after a minute
   std::erase_if(open_, [](const auto& one) {
     return !one.second.node->is_up() || one.second.node->view().epoch() != one.second.epoch;

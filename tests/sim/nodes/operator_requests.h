@@ -23,9 +23,8 @@ class OperatorRequests {
   void ask_any_question(const std::string& client);
   /// Draws a command that must not cost any client a message, a right or its connection.
   void give_harmless_command();
-  /// Runs the threads that requests wait for. Forgets the requests whose node has ended its
-  /// liveness epoch, and fails the run if another has waited too long. Returns the number of open
-  /// ones.
+  /// Forgets the requests whose node has ended its liveness epoch, and fails the run if another has
+  /// waited too long. Returns the number of open ones.
   std::size_t check_open();
   std::uint64_t answered() const { return answered_; }
 

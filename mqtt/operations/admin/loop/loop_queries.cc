@@ -7,6 +7,8 @@
 #include <utility>
 
 #include "config/keys.h"
+#include "config/streams.h"
+#include "mqtt/access/auth/bans.h"
 #include "mqtt/access/auth/confinement.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/connections/connections.h"
@@ -24,6 +26,7 @@
 #include "mqtt/broker/subscriptions/subscriptions.h"
 #include "mqtt/connectors/sink/chart.h"
 #include "mqtt/node/stores/erasure_match.h"
+#include "mqtt/operations/admin/declared_calls.h"
 #include "mqtt/operations/admin/known_tenants.h"
 #include "mqtt/operations/admin/loop/backfill_queries.h"
 #include "mqtt/operations/admin/loop/journal_queries.h"
@@ -34,7 +37,6 @@
 #include "mqtt/operations/admin/operations/catalog.h"
 #include "mqtt/operations/admin/operations/message_row.h"
 #include "mqtt/operations/admin/operations/trace_marks.h"
-#include "mqtt/operations/admin/planning.h"
 #include "mqtt/protocol/codec/reasons.h"
 #include "mqtt/protocol/topic/delayed.h"
 
@@ -327,6 +329,19 @@ Part LoopQueries::part(const FindUsersInUse& question, const std::string& resume
 }
 
 template <>
+Part LoopQueries::part(const CountInNetwork& question, const std::string& resume) {
+  const auth::Ban ban{.kind = "address", .name = question.network};
+  records::Table bans;
+  if (const Result<std::string> key = ban.key()) bans.set(*key, ban.encode(node_.level()));
+  Count found;
+  std::string next = each(resume, [&](const broker::Connection& one) {
+    found.count += is_connected(one) && !one.peer().own &&
+                   auth::is_address_banned(bans, one.peer().address, 0);
+  });
+  return {found, std::move(next)};
+}
+
+template <>
 Part LoopQueries::part(const ForgetClients& command, const std::string& resume) {
   if (command.is_purge()) {
     const auto is_purged = [&command](std::string_view tenant) { return tenant == command.tenant; };
@@ -588,18 +603,34 @@ bool LoopQueries::call_receipts(const Question& command, const std::function<voi
 
 void LoopQueries::describe_declared(const setup::Id& id, std::function<void(Answer)> done) {
   const auto described = [done](config::Options alone, std::uint64_t version) {
-    DefinitionList found;
-    if (version == 0) return done(std::move(found));
-    for (const auto& [one, definition] : config::definitions_of(std::move(alone))) {
-      found.definitions.push_back({std::string(one.section()), one.name});
-      for (const auto& [key, value] : definition)
-        found.definitions.back().keys.push_back({key, value});
-    }
-    done(std::move(found));
+    if (version == 0) return done(Described{});
+    done(Described{config::definitions_of(std::move(alone)).begin()->second, version});
   };
-  id.kind == setup::Kind::queue
-      ? broker_.declared_queues().describe(id.tenant, id.name, described)
-      : broker_.declared_streams().describe(id.tenant, id.name, described);
+  if (id.kind == setup::Kind::queue)
+    return broker_.declared_queues().describe(id.tenant, id.name, described);
+  if (!config::is_stream_name(id.name)) return done(Described{});
+  broker_.declared_streams().describe(id.tenant, id.name, described);
+}
+
+void LoopQueries::write_declared(const WriteDeclared& write, bool only_checks,
+                                 const std::function<void(Result<std::string>)>& told) {
+  const auto& [id, before, after] = write.step;
+  broker::DeclaredQueues& queues = broker_.declared_queues();
+  broker::DeclaredStreams& streams = broker_.declared_streams();
+  const bool is_queue = id.kind == setup::Kind::queue;
+  if (!after && is_queue) return queues.command(id.tenant, id.name, queue::Undeclare{}, told);
+  if (!after) return streams.command(id.tenant, id.name, stream::Delete{}, told);
+  if (const Status known = check_tenant_may_exist(id.tenant, node_); !known)
+    return told(known.error());
+  const config::Options alone = config::options_with(id, *after);
+  if (is_queue) return queues.declare(alone.queues.front(), write.version, told, only_checks);
+  const config::StreamOptions& one = alone.streams.front();
+  if (write.version == 0) return streams.add(one, told, only_checks);
+  stream::Change change{one.max_bytes, one.max_age_s, one.replay_rate, one.filter, write.version};
+  // A size that stays need not fit the tenant's present limit.
+  if (config::text_in(*before, "max_bytes") == config::text_in(*after, "max_bytes"))
+    change.max_bytes.reset();
+  streams.command(id.tenant, id.name, change, told, only_checks);
 }
 
 void LoopQueries::execute(const Question& command, std::function<void(Answer)> done) {
@@ -620,13 +651,9 @@ void LoopQueries::execute(const Question& command, std::function<void(Answer)> d
     result ? done(Done{*result}) : done(Refused{result.error().message});
   };
   const bool only_checks = command.consent.dry_run;
+  if (const auto* write = command.get_if<WriteDeclared>())
+    return write_declared(*write, only_checks, told);
   broker::DeclaredStreams& streams = broker_.declared_streams();
-  if (const auto* add = command.get_if<AddStream>()) {
-    const Status known = check_tenant_may_exist(add->tenant, node_);
-    return known ? streams.add(add->options(), told, only_checks) : told(known.error());
-  }
-  if (const auto* set = command.get_if<SetStream>())
-    return streams.command(set->tenant, set->name, *set->change(), told, only_checks);
   if (const auto* purge = command.get_if<PurgeStream>())
     return streams.command(purge->tenant, purge->name, stream::Purge{}, told, only_checks);
   if (const auto* gone = command.get_if<DeleteStream>())
@@ -647,13 +674,8 @@ void LoopQueries::execute(const Question& command, std::function<void(Answer)> d
       return queues.command(one->tenant, one->name, queue::Remove{one->number - 1, to}, told,
                             only_checks);
   }
-  if (const auto* undeclare = command.get_if<UndeclareQueue>()) {
-    return queues.command(undeclare->tenant, undeclare->name, queue::Undeclare{}, told,
-                          only_checks);
-  }
-  const auto& declare = command.get<DeclareQueue>();
-  const Status known = check_tenant_may_exist(declare.tenant, node_);
-  known ? queues.declare(options_of(declare), told, only_checks) : told(known.error());
+  const auto& undeclare = command.get<UndeclareQueue>();
+  queues.command(undeclare.tenant, undeclare.name, queue::Undeclare{}, told, only_checks);
 }
 
 void LoopQueries::query(const PartWanted& wanted, const std::function<void(Part)>& done) {

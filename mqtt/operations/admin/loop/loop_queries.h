@@ -46,6 +46,8 @@ class LoopQueries {
   void read_chart(const ShowChart& question, std::function<void(Answer)> done);
   bool call_receipts(const Question& command, const std::function<void(Answer)>& done);
   void describe_declared(const setup::Id& id, std::function<void(Answer)> done);
+  void write_declared(const struct WriteDeclared& write, bool only_checks,
+                      const std::function<void(Result<std::string>)>& told);
   ClientInfo describe(const broker::Connection& connection) const;
 
   /// Specialised for each question that the loops answer (Handler::loops).

@@ -1,4 +1,6 @@
 // Implements the commands of accounts.h.
+#include <ranges>
+
 #include "config/base/coding.h"
 #include "config/base/hex.h"
 #include "config/base/text.h"
@@ -241,6 +243,39 @@ struct Edits {
   }
 };
 
+/// The values of a user, role, token or ban, as its list shows them. They are empty if it does not
+/// exist. Any other record has none.
+Values listed_values(std::string_view key, const Accounts& accounts) {
+  const std::string record(accounts.users.records()->find(key));
+  const auto kind = static_cast<records::Kind>(key.front());
+  if (kind == records::Kind::role) return {{"rules", record}};
+  if (kind == records::Kind::token) return {{"role", record.substr(0, record.find(' '))}};
+  if (kind == records::Kind::user) {
+    const auth::StoredUser user = auth::StoredUser::decode(record);
+    return {{"roles", std::string(user.roles)},
+            {"client_id", std::string(user.client_id)},
+            {"disabled", user.disabled ? "true" : "false"}};
+  }
+  if (kind != records::Kind::ban) return {};
+  const auth::Ban ban = auth::Ban::decode(record);
+  if (record.empty() || !ban.holds(accounts.now_ms)) return {{"until_ms", ""}, {"reason", ""}};
+  return {{"until_ms", std::to_string(accounts.wall.of(ban.until_ms))},
+          {"reason", std::string(ban.reason)}};
+}
+
+/// Checks the object of the edit, which is its last. It must then stay as it is until the commit.
+Status require_seen(const std::vector<std::string>& seen, records::Changes& changes,
+                    const Accounts& accounts) {
+  if (seen.empty()) return {};
+  for (records::Change& change : changes | std::views::reverse) {
+    const Values present = listed_values(change.key, accounts);
+    if (present.empty()) continue;
+    change.expected = accounts.users.records()->find(change.key);
+    return check_seen(seen, present);
+  }
+  return {};
+}
+
 }  // namespace
 
 Answer edit_accounts(const Question& command, const Accounts& accounts, records::Changes& changes) {
@@ -255,10 +290,16 @@ Answer edit_accounts(const Question& command, const Accounts& accounts, records:
              accounts.wall,
              accounts.doubts_clock,
              accounts.users.admits_unlisted()};
+  std::vector<std::string> seen;
   with_operation(command, [&](const auto& one) {
     if constexpr (requires { edit(one); }) answer = edit(one);
+    if constexpr (requires { one.seen; }) seen = one.seen;
   });
-  if (!answer.is<Refused>()) changes = editor.take_changes();
+  if (answer.is<Refused>()) return answer;
+  records::Changes made = editor.take_changes();
+  if (const Status fresh = require_seen(seen, made, accounts); !fresh)
+    return Refused{fresh.error().message};
+  changes = std::move(made);
   return answer;
 }
 

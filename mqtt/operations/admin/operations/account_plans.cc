@@ -128,6 +128,22 @@ void plan_owners(const records::Change& change, const auth::Directory& users, Di
   plan.needs_yes |= ends;
 }
 
+bool shortens_ban(std::string_view before, std::string_view after) {
+  const auto end_of = [](std::string_view record) {
+    return auth::Ban::decode(record).until_ms - 1;
+  };
+  return end_of(after) < end_of(before);  // 0 means never, and wraps
+}
+
+/// True if no other token may operate all tenants, and this one may.
+bool is_last_operator(const std::string& name, const Accounts& accounts) {
+  std::vector<TokenInfo> all = list_accounts(ListTokens{}, accounts)->get<Tokens>().tokens;
+  std::erase_if(all, [](const TokenInfo& one) {
+    return one.role != "operate" || !one.tenant.empty() || one.expired;
+  });
+  return all.size() == 1 && all.front().name == name;
+}
+
 }  // namespace
 
 Differences plan_of(const records::Changes& changes, const Accounts& accounts) {
@@ -154,6 +170,14 @@ Differences plan_of(const records::Changes& changes, const Accounts& accounts) {
         effect.loss = "ends its older login at once, and closes the clients that still use that";
         plan.needs_yes = true;
       }
+    }
+    const bool shortens =
+        effect.kind == "ban" && before && after && shortens_ban(old, change.value);
+    if (shortens ||
+        (effect.kind == "token" && differs && is_last_operator(effect.name, accounts))) {
+      effect.loss = shortens ? "ends the present ban earlier"
+                             : "leaves the page and the HTTP API without a token that may operate";
+      plan.needs_yes = true;
     }
     // A deleted user or tenant leaves a record, which `--forget` erases.
     if (!before && !after && (effect.kind == "user" || effect.kind == "tenant")) {

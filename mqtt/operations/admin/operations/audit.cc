@@ -12,7 +12,7 @@ static std::optional<journal::Kind> kind_of(const Question& question) {
   if (is_dry_run(question)) return std::nullopt;
   if (!messages_of(question).empty() || question.is<SendMessage>()) return journal::Kind::publish;
   if (const auto* peek = question.get_if<PeekQueue>(); peek != nullptr && peek->from == UINT64_MAX)
-    return std::nullopt;  // it reads only the settings, as `declare` does
+    return std::nullopt;  // it reads only the settings
   if (const auto* many = question.get_if<SendToMany>(); many != nullptr && !many->after.empty())
     return journal::Kind::publish;  // only its first page is an entry of its own
   if (question.is<DiffSetUp>()) return std::nullopt;

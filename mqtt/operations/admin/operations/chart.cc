@@ -19,7 +19,7 @@ std::string real_text(double number) {
 
 }  // namespace
 
-ChartPage DrawChart::answer() const {
+ChartPage draw_chart(const ShowChart& question, const ChartMessages& input) {
   sink::Chart chart({question.field, question.by, question.steps});
   for (const auto& [time_ms, topic, payload] : input.messages) chart.add(time_ms, topic, payload);
   const sink::Chart::Summary& all = chart.summary();

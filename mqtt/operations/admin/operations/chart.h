@@ -89,14 +89,7 @@ struct ChartMessages {
   SKALD_RECORD(messages, page)
 };
 
-/// The work of Executor::charts. Only the node itself asks it.
-struct DrawChart {
-  static constexpr OperationInfo kInfo{.name = "draw_chart"};
-
-  ShowChart question;
-  ChartMessages input;
-
-  ChartPage answer() const;
-};
+/// Too slow for a loop.
+ChartPage draw_chart(const ShowChart& question, const ChartMessages& input);
 
 }  // namespace skald::admin

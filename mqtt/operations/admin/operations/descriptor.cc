@@ -91,6 +91,12 @@ template <class Q>
 Parameters parameters_of(Question& any) {
   Parameters all;
   if constexpr (!std::is_empty_v<Q>) all = any.get<Q>().parameters();
+  if constexpr (requires { &Q::seen; }) {
+    all.push_back({.name = "seen",
+                   .value = list_up_to(&any.get<Q>().seen, 256, kDataBytes),
+                   .word = "--seen",
+                   .help = "KEY=VALUE as you last saw it; refuse if that has changed"});
+  }
   add_consent(any.consent, planned_by<Q>(), all);
   return all;
 }

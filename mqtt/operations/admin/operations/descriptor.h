@@ -20,7 +20,7 @@ enum class PlannedBy : std::uint8_t {
   nobody,    ///< it changes nothing
   planning,  ///< make_plan()
   records,   ///< it follows from the changes of the records
-  set_up,    ///< run_set_up(), whose answer is a plan
+  set_up,    ///< run_set_up(), from the steps of its definitions
   itself,    ///< it counts in pages, and has effects()
 };
 

@@ -5,6 +5,7 @@
 //
 //   using Answer = A;          the record (record.h) that answers it, unless that is Done
 //   Parameters parameters();   one Parameter for each field, with its greatest size (bounds.h)
+//   std::vector<std::string> seen;   for an edit: see check_seen(); it becomes a parameter
 //   Status check();            validates it on the node before any actor gets it; may set fields
 //   Status confine(const std::string& tenant);                 see Confinement::by_function
 //   void merge(A& whole, A& part) const;
@@ -71,7 +72,7 @@ std::vector<std::string_view> names_of(const auto& rows) {
 /// The actors that answer a question.
 struct Handler {
   enum Way : std::uint8_t {
-    admin,       ///< OwnOperations::handle()
+    admin,       ///< own_operations.h
     cluster,     ///< the cluster actor, which gets an OperatorCommand
     store,       ///< the store that the question names, or else dist, which gets an OperatorCommand
     first_loop,  ///< the first loop, in LoopQueries::execute()

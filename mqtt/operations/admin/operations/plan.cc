@@ -1,10 +1,13 @@
 #include "mqtt/operations/admin/operations/plan.h"
 
 #include <absl/strings/str_join.h>
+#include <fmt/format.h>
 
 #include <algorithm>
+#include <ranges>
 
 #include "config/base/hex.h"
+#include "config/base/units.h"
 #include "config/base/utf8.h"
 #include "config/definition.h"
 #include "config/keys.h"
@@ -83,6 +86,25 @@ bool compare(const std::optional<Values>& before, const std::optional<Values>& a
   return before != after;
 }
 
+Status check_seen(const std::vector<std::string>& seen, const Values& present) {
+  std::vector<std::string> changed;
+  for (const std::string& one : seen) {
+    const std::string key = one.substr(0, one.find('='));
+    if (key == one || !present.contains(key)) {
+      return Error{
+          "seen: " + config::quoted(one) + " must be KEY=VALUE, with one of the keys " +
+          absl::StrJoin(present | std::views::keys | std::ranges::to<std::vector>(), ", ")};
+    }
+    std::string value = one.substr(key.size() + 1);
+    if (const auto number = quantity_in(value, unit_in_name(key))) value = std::to_string(*number);
+    if (value == present.at(key)) continue;
+    changed.push_back(key + " is " + config::quoted(present.at(key)) + ", not " +
+                      config::quoted(value));
+  }
+  if (changed.empty()) return {};
+  return Error{"nothing is done, because it has changed: " + absl::StrJoin(changed, "; ")};
+}
+
 std::optional<Answer> answer_instead(Differences plan, const Consent& consent) {
   plan.id = id_of(plan);
   if (consent.dry_run) return Answer(std::move(plan));
@@ -106,6 +128,10 @@ std::vector<std::string> lines_of(const std::vector<Difference>& effects, std::s
     add_lines(title, details, most, lines);
   }
   return lines;
+}
+
+Error lack_of(std::string_view kind, const std::string& name) {
+  return {fmt::format("there is no {0} {1}; `{0}s` lists them", kind, config::quoted(name))};
 }
 
 std::string count_text(std::uint64_t count, const char* noun) {

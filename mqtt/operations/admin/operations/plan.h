@@ -24,6 +24,7 @@ struct Difference {
 
   /// Such as "change queue acme/jobs", escaped.
   std::string title() const;
+  void add_loss(const std::string& more) { loss += (loss.empty() ? "" : "; ") + more; }
 };
 
 struct Differences {
@@ -45,6 +46,9 @@ using Values = std::map<std::string, std::string>;
 bool compare(const std::optional<Values>& before, const std::optional<Values>& after,
              Difference& effect);
 
+/// Fails unless each "KEY=VALUE" that the author of an edit has seen is among the present values.
+Status check_seen(const std::vector<std::string>& seen, const Values& present);
+
 /// Returns the answer that takes the place of the execution, if any: the plan for a dry run, or a
 /// refusal because the consent does not cover it.
 std::optional<Answer> answer_instead(Differences plan, const Consent& consent);
@@ -52,6 +56,10 @@ std::optional<Answer> answer_instead(Differences plan, const Consent& consent);
 /// One line for each effect. Objects with equal effects share a line of up to `most` bytes, and a
 /// longer effect takes several.
 std::vector<std::string> lines_of(const std::vector<Difference>& effects, std::size_t most);
+
+/// The error for a queue or stream that does not exist.
+Error lack_of(std::string_view kind, const std::string& name);
+inline constexpr const char* kNotObeyedYet = "not all nodes obey it yet; `status` tells why";
 
 /// "1 message", "2 messages".
 std::string count_text(std::uint64_t count, const char* noun);

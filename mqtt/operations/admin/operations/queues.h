@@ -13,6 +13,7 @@
 #include "config/queues.h"
 #include "mqtt/access/auth/directory.h"
 #include "mqtt/operations/admin/operations/operation.h"
+#include "mqtt/operations/admin/operations/set_up.h"
 #include "mqtt/operations/admin/operations/units.h"
 #include "mqtt/operations/admin/operations/views.h"
 #include "mqtt/protocol/topic/topic.h"
@@ -56,9 +57,9 @@ struct QueueInfo {
   std::uint64_t max_bytes = 0;
   std::uint64_t max_age_s = 0;  ///< the age at which messages are dropped; 0: no limit
   /// The treatment of a message that does not fit. One of config::kWhenFull.
-  std::string when_full;
+  std::string when_full{};
   std::uint64_t max_deliveries = 0;  ///< the failed deliveries that end a message; 0: no limit
-  std::string dead_letters;          ///< the queue for the messages that are given up, if any
+  std::string dead_letters{};        ///< the queue for the messages that are given up, if any
   /// The first pause before a retry.
   std::uint64_t retry_delay_s = config::QueueOptions{}.retry_delay_s;
   /// A worker's time for an ack.
@@ -75,6 +76,18 @@ struct QueueInfo {
   SKALD_RECORD(tenant, name, filter, node, declared, ordered, max_bytes, max_age_s, when_full,
                max_deliveries, dead_letters, retry_delay_s, ack_timeout_s, prefetch, waiting,
                claimed, bytes, oldest_age_s, consumers, counts, dropped, advice)
+
+  void take(const config::QueueSettings& settings) {
+    ordered = settings.ordered;
+    max_bytes = settings.max_bytes;
+    max_age_s = settings.max_age_s;
+    when_full = config::kWhenFull[static_cast<std::size_t>(settings.when_full)];
+    max_deliveries = settings.max_deliveries;
+    dead_letters = settings.dead_letters;
+    retry_delay_s = settings.retry_delay_s;
+    ack_timeout_s = settings.ack_timeout_s;
+    prefetch = settings.prefetch;
+  }
 };
 
 inline Parameter queue_parameter(std::string& name) {
@@ -294,87 +307,20 @@ struct PeekQueue {
   }
 };
 
-struct DeclareQueue {
-  static constexpr OperationInfo kInfo{
-      .name = "declare",
-      .help = "create a queue, or change its settings",
-      .details =
-          "Replaces all settings; omitted ones get their defaults. Returns when the queue "
-          "accepts messages on all nodes.",
-      .role = config::Role::operate,
-      .confinement = Confinement::by_tenant,
-      .handler = {Handler::first_loop}};
-
-  std::string tenant;
-  std::string name;
-  std::string filter;
-  bool ordered = false;
-  std::uint64_t max_bytes = 1 << 30;
-  std::uint64_t max_age_s = 0;
-  std::string when_full;
-  std::uint64_t max_deliveries = 0;
-  std::string dead_letters;
-  std::uint64_t retry_delay_s = config::QueueOptions{}.retry_delay_s;
-  std::uint64_t ack_timeout_s = config::QueueOptions{}.ack_timeout_s;
-  std::uint64_t prefetch = 0;
-
-  Parameters parameters() {
-    return {
-        tenant_parameter(tenant),
-        {"name", as_string(&name), "name",
-         "its name, such as jobs; workers subscribe to $share/NAME/FILTER", kRequired},
-        {"filter", text_up_to(&filter, config::kMaxQueueFilterBytes), "[filter]",
-         "topic filter; a new queue without one takes dead letters only"},
-        {"ordered", &ordered, "--ordered", "deliver the messages of each topic in order"},
-        {"max_bytes", any_number(&max_bytes), "--max-bytes",
-         "size at which it is full, up to 8 GiB"},
-        {"max_age_s", any_32_bits(&max_age_s), "--max-age-s",
-         "older messages are dropped; 0: no limit"},
-        {"when_full", one_of(&when_full, config::kWhenFull), "--when-full",
-         "refuse, drop_newest or drop_oldest", !kRequired, "refuse"},
-        {"max_deliveries", any_32_bits(&max_deliveries), "--max-deliveries",
-         "give up on a message after this many failed deliveries; 0: no limit"},
-        {"dead_letters", as_string(&dead_letters), "--dead-letters",
-         "declared queue that receives the messages that are given up"},
-        {"retry_delay_s", between(&retry_delay_s, 0, config::kMaxQueueSeconds), "--retry-delay-s",
-         "pause after a failed delivery, which doubles each time; 0: none"},
-        {"ack_timeout_s", between(&ack_timeout_s, 0, config::kMaxQueueSeconds), "--ack-timeout-s",
-         "disconnect a worker that does not acknowledge for this long; 0: no limit"},
-        {"prefetch", between(&prefetch, 0, config::kMaxPrefetch), "--prefetch",
-         "most messages that one worker holds; 0: its window"}};
-  }
+struct DeclareQueue : EditDefinition {
+  static constexpr OperationInfo kInfo =
+      own_info("declare", "create a queue, or change its settings",
+               "Replaces all settings but those in `keep`; omitted ones get their defaults. "
+               "Returns when the queue "
+               "accepts messages on all nodes.");
+  DeclareQueue() : EditDefinition(config::DefinitionKind::queue, replace) {}
 };
 
-inline DeclareQueue declaration_of(const config::QueueOptions& one) {
-  return {one.tenant,
-          one.name,
-          one.filter,
-          one.ordered,
-          one.max_bytes,
-          one.max_age_s,
-          std::string(config::kWhenFull[static_cast<std::size_t>(one.when_full)]),
-          one.max_deliveries,
-          one.dead_letters,
-          one.retry_delay_s,
-          one.ack_timeout_s,
-          one.prefetch};
-}
-
-/// `declare` is a QueueInfo, or a DeclareQueue that prepare() has accepted.
-config::QueueOptions options_of(const auto& declare) {
-  const auto when_full =
-      std::ranges::find(config::kWhenFull, declare.when_full) - config::kWhenFull;
-  return {
-      {declare.ordered, declare.max_bytes, static_cast<std::uint32_t>(declare.max_age_s),
-       static_cast<config::WhenFull>(when_full), static_cast<std::uint32_t>(declare.max_deliveries),
-       declare.dead_letters, static_cast<std::uint32_t>(declare.retry_delay_s),
-       static_cast<std::uint32_t>(declare.ack_timeout_s),
-       static_cast<std::uint32_t>(declare.prefetch)},
-      {},
-      declare.name,
-      declare.tenant,
-      declare.filter};
-}
+struct SetQueue : EditDefinition {
+  static constexpr OperationInfo kInfo =
+      own_info("queue-set", "", "Changes some settings of a queue; omitted ones stay.");
+  SetQueue() : EditDefinition(config::DefinitionKind::queue, set) {}
+};
 
 struct PurgeQueue {
   static constexpr OperationInfo kInfo{.name = "purge",
@@ -457,8 +403,8 @@ struct UndeclareQueue {
   Parameters parameters() { return {tenant_parameter(tenant), queue_parameter(name)}; }
 };
 
-inline constexpr Task<ListQueues, PeekQueue, DeclareQueue, PurgeQueue, Requeue, DropMessage,
-                      MakeDeadLetter, MoveMessageBack, UndeclareQueue>
+inline constexpr Task<ListQueues, PeekQueue, DeclareQueue, SetQueue, PurgeQueue, Requeue,
+                      DropMessage, MakeDeadLetter, MoveMessageBack, UndeclareQueue>
     kQueuesTask{"Queues"};
 
 }  // namespace skald::admin

@@ -135,9 +135,18 @@ struct ApplySetUp : DiffSetUp {
            "Nothing changes unless all of them are valid. While `more` is true, send it again.");
 };
 
-/// A command for one sink or bridge. Its parameters follow from config::keys_of().
-struct EditDefinition : SetUpCommand {
-  enum Action : std::uint8_t { add, set, pause, resume, remove };
+/// A command for one queue, stream, sink or bridge. Its parameters follow from config::keys_of().
+struct EditDefinition {
+  /// `replace` adds the definition, or gives its omitted keys their defaults.
+  enum Action : std::uint8_t { add, set, pause, resume, remove, replace };
+
+  /// For a queue or stream, which tenants may edit.
+  static constexpr OperationInfo own_info(const char* command, const char* help,
+                                          const char* details) {
+    OperationInfo info = SetUpCommand::info(command, help, details);
+    info.confinement = Confinement::by_tenant;
+    return info;
+  }
 
   EditDefinition(config::DefinitionKind kind, Action what) : id{kind}, action(what) {}
   Parameters parameters();
@@ -149,8 +158,19 @@ struct EditDefinition : SetUpCommand {
   Action action;
   std::map<std::string, std::string> texts{};  ///< by key; empty: not given
   config::Definition lists{};
+  // A whole queue or stream has these in place of texts, and begins with their defaults.
+  std::map<std::string, std::uint64_t> numbers{};
+  std::map<std::string, bool> flags{};
   std::vector<std::string> unset{};
+  std::vector<std::string> keep{};  ///< the keys that `replace` leaves as they are
+  std::vector<std::string> seen{};
+
+ private:
+  Parameter parameter_for(const config::Key& key);
 };
+
+/// Null unless the command is one.
+const EditDefinition* edit_in(const Question& command);
 
 inline constexpr const char* kSinkEdits[][2] = {
     {"sink-add", "add a sink; without a URL it is a rule"},
@@ -166,12 +186,12 @@ inline constexpr const char* kBridgeEdits[][2] = {
     {"bridge-remove", "delete a bridge, and the messages that it has not sent"}};
 
 template <EditDefinition::Action kAction>
-struct EditSink : EditDefinition {
+struct EditSink : EditDefinition, SetUpCommand {
   static constexpr OperationInfo kInfo = info(kSinkEdits[kAction][0], kSinkEdits[kAction][1]);
   EditSink() : EditDefinition(config::DefinitionKind::sink, kAction) {}
 };
 template <EditDefinition::Action kAction>
-struct EditBridge : EditDefinition {
+struct EditBridge : EditDefinition, SetUpCommand {
   static constexpr OperationInfo kInfo = info(kBridgeEdits[kAction][0], kBridgeEdits[kAction][1]);
   EditBridge() : EditDefinition(config::DefinitionKind::bridge, kAction) {}
 };

@@ -20,10 +20,6 @@ namespace skald::admin {
 
 namespace {
 
-constexpr const char* kMaxBytesHelp = "size beyond which the oldest messages are erased";
-constexpr const char* kMaxAgeHelp = "older messages are erased; 0: no limit";
-constexpr const char* kRateHelp = "most messages a second for each reader; 0: no limit";
-
 void sum_up(StreamInfo& one) {
   sort_rows(one.parts, &PartitionInfo::index);
   // During a leader change, two nodes may report the same partition.
@@ -188,74 +184,6 @@ std::string ListStreams::view(const Streams& answer, const ClusterStatus& status
          std::to_string(one.refused + one.dropped)});
   }
   return table(rows) + below_sessions(answer.scope, status, answer.more);
-}
-
-Parameters AddStream::parameters() {
-  Parameters all = OneStream::parameters();
-  all.insert(
-      all.end(),
-      {{"filter", text_up_to(&filter, config::kMaxQueueFilterBytes), "filter",
-        "the topics that it keeps, such as sensors/#", kRequired},
-       {"max_bytes", any_number(&max_bytes), "--max-bytes", kMaxBytesHelp},
-       {"max_age_s", any_32_bits(&max_age_s), "--max-age-s", kMaxAgeHelp},
-       {"replay_rate", between(&replay_rate, 0, config::kMaxReplayRate), "--replay-rate",
-        kRateHelp},
-       {"partitions", between(&partitions, 1, config::kMaxPartitions), "--partitions",
-        "number of its logs, which cannot be changed"},
-       {"key_levels", between(&key_levels, 0, config::kMaxTopicLevels), "--key-levels",
-        "levels of a topic that name its device; 0: up to the last +, or one level into the #"}});
-  return all;
-}
-
-Status AddStream::check() const {
-  const auto fault = config::fault_of(options());
-  return fault ? Error{std::string(fault->key) + " " + fault->what} : Status();
-}
-
-config::StreamOptions AddStream::options() const {
-  return {.name = name,
-          .tenant = tenant,
-          .filter = filter,
-          .max_bytes = max_bytes,
-          .max_age_s = static_cast<std::uint32_t>(max_age_s),
-          .replay_rate = static_cast<std::uint32_t>(replay_rate),
-          .partitions = static_cast<std::uint32_t>(partitions),
-          .key_levels = static_cast<std::uint32_t>(key_levels)};
-}
-
-Parameters SetStream::parameters() {
-  Parameters all = OneStream::parameters();
-  all.insert(all.end(), {{"max_bytes", holding(&max_bytes), "--max-bytes", kMaxBytesHelp},
-                         {"max_age_s", holding(&max_age_s), "--max-age-s", kMaxAgeHelp},
-                         {"replay_rate", holding(&replay_rate), "--replay-rate", kRateHelp},
-                         {"filter", text_up_to(&filter, config::kMaxQueueFilterBytes), "--filter",
-                          "the topics that it keeps from now on"}});
-  return all;
-}
-
-Result<stream::Change> SetStream::change() const {
-  stream::Change change{.filter = filter};
-  std::string wrong;
-  const auto take = [&wrong](const char* key, const std::string& text, auto& number) {
-    if (text.empty()) return;
-    const char* const end = text.data() + text.size();
-    const auto [stop, error] = std::from_chars(text.data(), end, number.emplace());
-    if (error != std::errc() || stop != end) wrong = key;
-  };
-  take("max_bytes", max_bytes, change.max_bytes);
-  take("max_age_s", max_age_s, change.max_age_s);
-  take("replay_rate", replay_rate, change.replay_rate);
-  if (!wrong.empty())
-    return Error{wrong + " must be a number, and not too large" +
-                 hint_of_units(unit_in_name(wrong))};
-  if (!change.max_bytes && !change.max_age_s && !change.replay_rate && filter.empty())
-    return Error{"name at least one of filter, max_bytes, max_age_s and replay_rate"};
-  config::StreamOptions trial{.name = name, .filter = "#"};
-  trial.max_bytes = change.max_bytes.value_or(trial.max_bytes);
-  trial.replay_rate = change.replay_rate.value_or(0);
-  if (const auto fault = config::fault_of(trial))
-    return Error{std::string(fault->key) + " " + fault->what};
-  return change;
 }
 
 // -- history

@@ -10,6 +10,7 @@
 #include "mqtt/operations/admin/operations/cluster_status.h"
 #include "mqtt/operations/admin/operations/message.h"
 #include "mqtt/operations/admin/operations/operation.h"
+#include "mqtt/operations/admin/operations/set_up.h"
 #include "mqtt/state/stream/types.h"
 
 namespace skald::admin {
@@ -80,12 +81,13 @@ struct ListStreams {
   static std::string view(const Streams& answer, const ClusterStatus& status);
 };
 
-/// The parameters of all commands for one stream.
+/// The parameters of the commands that erase a stream's messages.
 struct OneStream {
+  static constexpr const char* kDetails = "Returns when it is in effect on all nodes.";
   static constexpr OperationInfo info(const char* command, const char* help) {
     return {.name = command,
             .help = help,
-            .details = "Returns when it is in effect on all nodes.",
+            .details = kDetails,
             .role = config::Role::operate,
             .confinement = Confinement::by_tenant,
             .handler = {Handler::first_loop}};
@@ -100,36 +102,17 @@ struct OneStream {
   }
 };
 
-struct AddStream : OneStream {
+struct AddStream : EditDefinition {
   static constexpr OperationInfo kInfo =
-      info("stream-add", "keep what is published to a filter from now on");
-
-  std::string filter;
-  std::uint64_t max_bytes = config::StreamOptions{}.max_bytes;
-  std::uint64_t max_age_s = config::StreamOptions{}.max_age_s;
-  std::uint64_t replay_rate = 0;
-  std::uint64_t partitions = config::StreamOptions{}.partitions;
-  std::uint64_t key_levels = 0;
-
-  Parameters parameters();
-  Status check() const;
-  /// Requires: check() has passed.
-  config::StreamOptions options() const;
+      own_info("stream-add", "keep what is published to a filter from now on", OneStream::kDetails);
+  AddStream() : EditDefinition(config::DefinitionKind::stream, add) {}
 };
 
-struct SetStream : OneStream {
+struct SetStream : EditDefinition {
   static constexpr OperationInfo kInfo =
-      info("stream-set", "change the filter or limits of a stream; omitted ones stay");
-
-  // Empty: unchanged.
-  std::string max_bytes;
-  std::string max_age_s;
-  std::string replay_rate;
-  std::string filter{};
-
-  Parameters parameters();
-  Status check() const { return change() ? Status() : change().error(); }
-  Result<stream::Change> change() const;
+      own_info("stream-set", "change the filter or limits of a stream; omitted ones stay",
+               OneStream::kDetails);
+  SetStream() : EditDefinition(config::DefinitionKind::stream, set) {}
 };
 
 struct PurgeStream : OneStream {

@@ -140,6 +140,7 @@ struct SetLimit {
   std::string tenant;
   std::string name;
   std::string value;
+  std::vector<std::string> seen{};
 
   Parameters parameters() {
     return {tenant_parameter(tenant, "tenant"),

@@ -229,7 +229,7 @@ void add_findings(const TryOnTraffic& tried, const Trial& trial, const ClusterSt
         plan.notes.push_back(kMayAffect + ("clients without a role: it " + loss));
         continue;
       }
-      effect.loss += (effect.loss.empty() ? "" : "; ") + loss;
+      effect.add_loss(loss);
       plan.needs_yes = true;
     }
   }

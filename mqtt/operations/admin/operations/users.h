@@ -12,6 +12,7 @@
 #include "mqtt/access/auth/stored_user.h"
 #include "mqtt/operations/admin/operations/operation.h"
 #include "mqtt/operations/admin/operations/permissions.h"
+#include "mqtt/operations/admin/operations/set_up.h"
 #include "mqtt/operations/admin/operations/units.h"
 #include "mqtt/operations/admin/operations/views.h"
 
@@ -170,6 +171,8 @@ struct ChangeUser : UserFields, KeepOld {
       .role = config::Role::operate,
       .confinement = Confinement::by_login,
       .handler = {Handler::records}};
+
+  std::vector<std::string> seen{};
 
   Parameters parameters() { return with_keep_old(UserFields::parameters()); }
   Status check() const {
@@ -344,6 +347,7 @@ struct SetRole {
 
   std::string name;
   std::string rules;
+  std::vector<std::string> seen{};
 
   Parameters parameters() {
     return {
@@ -438,6 +442,8 @@ struct ChangeToken : TokenFields {
                                        .role = config::Role::operate,
                                        .handler = {Handler::records}};
 
+  std::vector<std::string> seen{};
+
   Parameters parameters() {
     return {{"name", as_string(&name), "name", "its name, such as grafana", kRequired},
             {"role", one_of(&role, kRoles), "role",
@@ -519,6 +525,7 @@ struct Ban : Unban {
 
   std::uint64_t seconds = 0;
   std::string reason;
+  std::vector<std::string> seen{};
 
   Parameters parameters() {
     Parameters all = Unban::parameters();
@@ -530,10 +537,22 @@ struct Ban : Unban {
   }
 };
 
+/// Internal: counts the connections that the ban of an address or network would close.
+struct CountInNetwork {
+  using Answer = Count;
+  static constexpr OperationInfo kInfo{.name = "count_in_network",
+                                       .handler = {Handler::parts, Handler::loops, Handler::all}};
+
+  std::string network{};
+
+  Parameters parameters() { return {{"network", as_string(&network)}}; }
+  void merge(Count& whole, Count& part) const { whole.count += part.count; }
+};
+
 inline constexpr Task<ListDenials, ExplainPermission, TestLogin, ListUsers, AddUser, ChangeUser,
                       DisableUser, EnableUser, DeleteUser, AdoptUser, DisownUser, ImportUsers,
                       ListRoles, SetRole, DeleteRole, ListTokens, AddToken, ChangeToken,
-                      DeleteToken, ListBans, Ban, Unban, FindUsersInUse>
+                      DeleteToken, ListBans, Ban, Unban, FindUsersInUse, CountInNetwork>
     kUsersTask{"Users and access"};
 
 }  // namespace skald::admin

@@ -9,13 +9,13 @@ std::vector<std::string> keys_of(std::uint64_t qos, const std::string& payload) 
   return {"qos = " + std::to_string(qos), "bytes = " + std::to_string(payload.size())};
 }
 
-void plan_in(const std::string& tenant, Differences plan, const Planning& planning) {
-  const Status known = check_tenant_may_exist(tenant, planning.node);
-  known ? planning.done(std::move(plan)) : planning.done(known.error());
+Plan plan_in(const std::string& tenant, Differences plan, const Context& context) {
+  co_await check_tenant_may_exist(tenant, context.node);
+  co_return plan;
 }
 
-void plan_publishes(const std::string& tenant, std::span<const Message> messages,
-                    const Planning& planning) {
+Plan plan_publishes(const std::string& tenant, std::span<const Message> messages,
+                    const Context& context) {
   Differences plan;
   for (const Message& one : messages) {
     plan.differences.push_back(
@@ -24,7 +24,7 @@ void plan_publishes(const std::string& tenant, std::span<const Message> messages
     plan.differences.back().loss =
         one.payload.empty() ? "erases its retained message" : "replaces its retained message";
   }
-  plan_in(tenant, std::move(plan), planning);
+  return plan_in(tenant, std::move(plan), context);
 }
 
 Difference sending(const std::string& tenant, const std::string& id, const DirectMessage& message) {
@@ -35,44 +35,43 @@ Difference sending(const std::string& tenant, const std::string& id, const Direc
 
 }  // namespace
 
-void plan(const Publish& command, const Planning& planning) {
-  plan_publishes(command.tenant, {&command.message, 1}, planning);
+Plan plan(const Publish& command, const Context& context) {
+  return plan_publishes(command.tenant, {&command.message, 1}, context);
 }
 
-void plan(const PublishBatch& command, const Planning& planning) {
-  plan_publishes(command.tenant, command.messages, planning);
+Plan plan(const PublishBatch& command, const Context& context) {
+  return plan_publishes(command.tenant, command.messages, context);
 }
 
-void plan(const SendMessage& command, const Planning& planning) {
+Plan plan(const SendMessage& command, const Context& context) {
   Difference effect = sending(command.client.tenant, command.id, command);
   effect.keys.push_back("client = " + config::quoted(command.client.id));
-  plan_in(command.client.tenant, {{std::move(effect)}}, planning);
+  return plan_in(command.client.tenant, only(effect), context);
 }
 
-void plan(const SendToMany& command, const Planning& planning) {
+Plan plan(const SendToMany& command, const Context& context) {
   Difference effect = sending(command.tenant, command.id, command);
   effect.keys.push_back(command.prefix.empty()
                             ? "clients = " + std::to_string(command.clients.size()) + " by a list"
                             : "prefix = " + config::quoted(command.prefix));
-  if (command.prefix.empty() || !planning.is_dry_run())
-    return plan_in(command.tenant, {{std::move(effect)}}, planning);
-  const ListReceipts lacking = command.next_clients();
-  planning.look_up(lacking, [effect, planning](const ReceiptSum& sum) {
-    const std::string count = count_text(sum.clients.size(), "client");
-    planning.done(
-        Differences{{effect}, {(sum.more ? "more than " : "") + count + " would get it"}});
-  });
+  if (command.prefix.empty() || !context.is_dry_run())
+    co_return co_await plan_in(command.tenant, only(effect), context);
+  const ReceiptSum sum = co_await context.ask(command.next_clients());
+  Differences plan = only(effect);
+  plan.notes = {(sum.more ? "more than " : "") + count_text(sum.clients.size(), "client") +
+                " would get it"};
+  co_return plan;
 }
 
-void plan(const CancelMessage& command, const Planning& planning) {
+Plan plan(const CancelMessage& command, const Context& context) {
   const std::string client = "client = " + config::quoted(command.client.id);
-  plan_in(command.client.tenant,
-          {{{"command", command.client.tenant, command.id, "cancel", {client}}}}, planning);
+  return plan_in(command.client.tenant,
+                 {{{"command", command.client.tenant, command.id, "cancel", {client}}}}, context);
 }
 
-void plan(const CancelForAll& command, const Planning& planning) {
-  plan_in(command.tenant, {{{"command", command.tenant, command.id, "cancel", {"clients = all"}}}},
-          planning);
+Plan plan(const CancelForAll& command, const Context& context) {
+  return plan_in(command.tenant,
+                 {{{"command", command.tenant, command.id, "cancel", {"clients = all"}}}}, context);
 }
 
 }  // namespace skald::admin

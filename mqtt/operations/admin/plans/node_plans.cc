@@ -17,35 +17,33 @@ constexpr const char* kOneVoter =
 
 std::string truth(bool value) { return value ? "true" : "false"; }
 
-Difference of_own_node(const char* action, const Planning& planning) {
-  return {"node", {}, planning.node.options().node.name, action};
+Difference of_own_node(const char* action, const Context& context) {
+  return {"node", {}, context.node.options().node.name, action};
 }
 
 /// Lets the cluster check the command. Its words for the outcome become a note.
-void plan_in_cluster(const Planning& planning,
+Plan plan_in_cluster(const Context& context,
                      std::function<std::optional<Difference>(const ClusterStatus&)> effect) {
-  if (!planning.node.has_cluster()) return planning.done(Error{kNoCluster});
-  planning.check_by({Executor::cluster}, [planning, effect](const Done& outcome) {
-    planning.with_status([planning, effect, outcome](const ClusterStatus& status) {
-      Differences plan{{}, {"afterwards " + outcome.text}};
-      if (std::optional<Difference> one = effect(status)) plan.differences = {std::move(*one)};
-      planning.done(std::move(plan));
-    });
-  });
+  if (!context.node.has_cluster()) co_return Error{kNoCluster};
+  const Done outcome =
+      co_await expect<Done>(co_await context.check_by({Executor::cluster}, context.command));
+  const ClusterStatus status = co_await context.ask(ShowStatus{});
+  Differences plan{{}, {"afterwards " + outcome.text}};
+  if (std::optional<Difference> one = effect(status)) plan.differences = {std::move(*one)};
+  co_return plan;
 }
 
 /// Only a dry run refuses an unknown range, because the store has more exact words for that.
-void plan_for_range(const std::string& store, RangeId id, const Planning& planning,
+Plan plan_for_range(const std::string& store, RangeId id, const Context& context,
                     std::function<void(const RangeInfo&, const ClusterStatus&, Difference&)> fill) {
-  planning.with_status([store, id, planning, fill](const ClusterStatus& status) {
-    const auto found = std::ranges::find_if(
-        status.ranges, [&](const RangeInfo& one) { return one.store == store && one.id == id; });
-    if (found == status.ranges.end() && planning.is_dry_run())
-      return planning.done(Error{"this node knows no such range"});
-    Difference effect{"range", {}, store + " " + hex_id(id.value), "change"};
-    fill(found == status.ranges.end() ? RangeInfo{} : *found, status, effect);
-    planning.has(std::move(effect));
-  });
+  const ClusterStatus status = co_await context.ask(ShowStatus{});
+  const auto found = std::ranges::find_if(
+      status.ranges, [&](const RangeInfo& one) { return one.store == store && one.id == id; });
+  if (found == status.ranges.end() && context.is_dry_run())
+    co_return Error{"this node knows no such range"};
+  Difference effect{"range", {}, store + " " + hex_id(id.value), "change"};
+  fill(found == status.ranges.end() ? RangeInfo{} : *found, status, effect);
+  co_return only(effect);
 }
 
 Difference of_problems(const SomeProblems& which, const char* action) {
@@ -89,30 +87,31 @@ std::vector<std::string> notes_of_level_5(const Denials& recent) {
 
 }  // namespace
 
-void plan(const MuteProblem& command, const Planning& planning) {
+Plan plan(const MuteProblem& command, const Context&) {
   Difference effect = of_problems(command, "mute");
   effect.keys.push_back("duration = " + command.duration);
-  planning.has(std::move(effect));
+  co_return only(std::move(effect));
 }
 
-void plan(const UnmuteProblem& command, const Planning& planning) {
-  planning.has(of_problems(command, "unmute"));
+Plan plan(const UnmuteProblem& command, const Context&) {
+  co_return only(of_problems(command, "unmute"));
 }
 
-void plan(const ReloadFiles&, const Planning& planning) {
-  planning.done(Differences{{of_own_node("reload", planning)},
-                            {"its files are not read yet; `skald node --check` checks them, and "
-                             "`diff FILE` tries their definitions"}});
+Plan plan(const ReloadFiles&, const Context& context) {
+  const Differences plan{{of_own_node("reload", context)},
+                         {"its files are not read yet; `skald node --check` checks them, and "
+                          "`diff FILE` tries their definitions"}};
+  co_return plan;
 }
 
-void plan(const SetLogLevel& command, const Planning& planning) {
-  Difference effect = of_own_node("change", planning);
+Plan plan(const SetLogLevel& command, const Context& context) {
+  Difference effect = of_own_node("change", context);
   effect.keys = {"log level = " + config::quoted(command.level)};
-  planning.has(std::move(effect));
+  co_return only(std::move(effect));
 }
 
-void plan(const DrainNode& command, const Planning& planning) {
-  plan_in_cluster(planning, [command](const ClusterStatus& status) {
+Plan plan(const DrainNode& command, const Context& context) {
+  return plan_in_cluster(context, [command](const ClusterStatus& status) {
     const auto node = std::ranges::find(status.nodes, command.node, &NodeInfo::id);
     Difference effect{"node", {}, name_of(status, command.node), "change"};
     Values after{{"drains", truth(command.on)}};
@@ -123,8 +122,8 @@ void plan(const DrainNode& command, const Planning& planning) {
   });
 }
 
-void plan(const RemoveNode& command, const Planning& planning) {
-  plan_in_cluster(planning, [command](const ClusterStatus& status) {
+Plan plan(const RemoveNode& command, const Context& context) {
+  return plan_in_cluster(context, [command](const ClusterStatus& status) {
     const auto stays = [](const NodeInfo& node) { return !node.edge && !node.leaves; };
     const auto node = std::ranges::find(status.nodes, command.node, &NodeInfo::id);
     const bool leaves_two = std::ranges::count_if(status.nodes, stays) == 3 &&
@@ -134,49 +133,50 @@ void plan(const RemoveNode& command, const Planning& planning) {
   });
 }
 
-void plan(const RaiseLevel& command, const Planning& planning) {
-  if (command.to == 0) return planning.done(Differences{});
-  const auto judged = [planning, to = command.to](const Answer& verdict) {
-    if (verdict.is<Refused>()) return planning.done(Error{verdict.get<Refused>().reason});
-    if (!verdict.is<LevelMayRise>()) return planning.done(Differences{});
-    Difference effect{"cluster", {}, {}, {}, {}, "keeps out older releases for ever"};
-    compare(Values{{"level", std::to_string(planning.node.level())}},
-            Values{{"level", std::to_string(to)}}, effect);
-    if (allows(planning.node.level(), Feature::closes_for_loss) ||
-        !allows(to, Feature::closes_for_loss))
-      return planning.has(std::move(effect));
-    planning.look_up(ListDenials{.limit = kRowsMax}, [planning, effect](const Denials& recent) {
-      planning.done(Differences{{effect}, notes_of_level_5(recent)});
-    });
-  };
-  if (!planning.node.has_cluster()) return judged(planning.host.judge_level(command.to));
-  planning.calls.command({Executor::cluster}, command, judged);  // it only judges
+Async<Answer> judge_level(const RaiseLevel& command, const Context& context) {
+  if (context.node.has_cluster()) return context.call({Executor::cluster}, command);
+  return answer_from(
+      [&](const Reply& reply) { reply(context.shared.host.judge_level(command.to)); });
 }
 
-void plan(const Scrub&, const Planning& planning) { planning.has({"cluster", {}, {}, "scrub"}); }
-
-void plan(const ConfirmSalvage&, const Planning& planning) {
-  if (!records::is_unconfirmed(*planning.node.records())) return planning.done(Differences{});
-  planning.has({"cluster", {}, {}, "change", {"confirmed = true, was false"}});
+Plan plan(const RaiseLevel& command, const Context& context) {
+  if (command.to == 0) co_return {};
+  const Answer verdict = co_await judge_level(command, context);
+  if (!verdict.is<LevelMayRise>()) co_return {};
+  Differences plan = only({"cluster", {}, {}, {}, {}, "keeps out older releases for ever"});
+  compare(Values{{"level", std::to_string(context.node.level())}},
+          Values{{"level", std::to_string(command.to)}}, plan.differences.back());
+  if (!allows(context.node.level(), Feature::closes_for_loss) &&
+      allows(command.to, Feature::closes_for_loss))
+    plan.notes = notes_of_level_5(co_await context.ask(ListDenials{.limit = kRowsMax}));
+  co_return plan;
 }
 
-void plan(const TransferLeader& command, const Planning& planning) {
-  plan_for_range(
-      command.store, command.range, planning,
+Plan plan(const Scrub&, const Context&) { co_return only({"cluster", {}, {}, "scrub"}); }
+
+Plan plan(const ConfirmSalvage&, const Context& context) {
+  if (!records::is_unconfirmed(*context.node.records())) co_return {};
+  co_return only({"cluster", {}, {}, "change", {"confirmed = true, was false"}});
+}
+
+Plan plan(const TransferLeader& command, const Context& context) {
+  return plan_for_range(
+      command.store, command.range, context,
       [command](const RangeInfo& range, const ClusterStatus& status, Difference& effect) {
         compare(Values{{"leader", name_of(status, range.leader)}},
                 Values{{"leader", name_of(status, command.node)}}, effect);
       });
 }
 
-void plan(const SplitRange& command, const Planning& planning) {
-  plan_for_range(command.store, command.range, planning,
-                 [](const auto&, const auto&, Difference& effect) { effect.action = "split"; });
+Plan plan(const SplitRange& command, const Context& context) {
+  return plan_for_range(
+      command.store, command.range, context,
+      [](const auto&, const auto&, Difference& effect) { effect.action = "split"; });
 }
 
-void plan(const RecoverRange& command, const Planning& planning) {
-  plan_for_range(
-      command.store, command.range, planning,
+Plan plan(const RecoverRange& command, const Context& context) {
+  return plan_for_range(
+      command.store, command.range, context,
       [command](const RangeInfo& range, const ClusterStatus& status, Difference& effect) {
         const NodeId node = command.node ? command.node : status.self;
         compare(Values{{"voters", names_of(status, range.voters)}},
@@ -186,16 +186,16 @@ void plan(const RecoverRange& command, const Planning& planning) {
       });
 }
 
-void plan(const SkipEntry& command, const Planning& planning) {
-  plan_for_range(command.store, command.range, planning,
-                 [command](const auto&, const auto&, Difference& effect) {
-                   effect.action = "skip entry " + std::to_string(command.entry) + " of";
-                   effect.loss = "loses the change that the entry holds";
-                 });
+Plan plan(const SkipEntry& command, const Context& context) {
+  return plan_for_range(command.store, command.range, context,
+                        [command](const auto&, const auto&, Difference& effect) {
+                          effect.action = "skip entry " + std::to_string(command.entry) + " of";
+                          effect.loss = "loses the change that the entry holds";
+                        });
 }
 
-void plan(const SwitchBalancer& command, const Planning& planning) {
-  plan_in_cluster(planning, [command](const ClusterStatus& status) {
+Plan plan(const SwitchBalancer& command, const Context& context) {
+  return plan_in_cluster(context, [command](const ClusterStatus& status) {
     const bool was_on = std::ranges::count(status.balancers_off, command.balancer) == 0;
     const std::string key = command.here ? "on here" : "on";
     return Difference{"balancer",
@@ -206,9 +206,9 @@ void plan(const SwitchBalancer& command, const Planning& planning) {
   });
 }
 
-void plan(const TuneBalancer& command, const Planning& planning) {
-  if (command.setting.empty()) return planning.done(Differences{});
-  plan_in_cluster(planning, [command](const ClusterStatus& status) {
+Plan plan(const TuneBalancer& command, const Context& context) {
+  if (command.setting.empty()) co_return {};
+  co_return co_await plan_in_cluster(context, [command](const ClusterStatus& status) {
     Difference effect{"balancer", {}, command.balancer, "change"};
     for (const SettingInfo& one : status.balancer_settings) {
       if (one.balancer != command.balancer || one.name != command.setting) continue;

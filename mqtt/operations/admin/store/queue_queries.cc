@@ -63,26 +63,17 @@ QueueInfo describe_queue(host::Store& store, const LedQueue& one) {
     settings.when_full = queue::WhenFull::refuse;
   }
   const queue::Backlog& backlog = one.state->backlog();
-  QueueInfo info{
-      .tenant = *one.tenant,
-      .name = std::string(one.name()),
-      .filter = std::string(one.filter()),
-      .node = store.node(),
-      .declared = one.is_declared(),
-      .ordered = settings.ordered,
-      .max_bytes = settings.max_bytes,
-      .max_age_s = settings.max_age_s,
-      .when_full = std::string(config::kWhenFull[static_cast<std::size_t>(settings.when_full)]),
-      .max_deliveries = settings.max_deliveries,
-      .dead_letters = settings.dead_letters,
-      .retry_delay_s = settings.retry_delay_s,
-      .ack_timeout_s = settings.ack_timeout_s,
-      .prefetch = settings.prefetch,
-      .waiting = backlog.waiting(),
-      .claimed = backlog.segments().present() - backlog.waiting(),
-      .bytes = backlog.segments().bytes(),
-      .counts = counts_of(one.state->header().counters),
-      .dropped = drops_of(one.state->header().counters)};
+  QueueInfo info{.tenant = *one.tenant,
+                 .name = std::string(one.name()),
+                 .filter = std::string(one.filter()),
+                 .node = store.node(),
+                 .declared = one.is_declared(),
+                 .waiting = backlog.waiting(),
+                 .claimed = backlog.segments().present() - backlog.waiting(),
+                 .bytes = backlog.segments().bytes(),
+                 .counts = counts_of(one.state->header().counters),
+                 .dropped = drops_of(one.state->header().counters)};
+  info.take(settings);
   for (const auto& [id, consumer] : one.state->consumers()) {
     if (consumer.stage == queue::Stage::active) ++info.consumers;
   }
