@@ -15,12 +15,6 @@ bool keeps_node_tls(const Options& running, const Options& wanted) {
 
 std::vector<std::string> waiting_for_restart(const Options& running, const Options& wanted) {
   std::vector<std::string> lines;
-  const std::size_t old_count = running.listeners.size();
-  const std::size_t new_count = wanted.listeners.size();
-  if (old_count != new_count) {
-    lines.push_back(std::to_string(new_count) + " [[listener]] (now " + std::to_string(old_count) +
-                    ")");
-  }
   for (const Key& key : keys()) {
     if (key.needs == Needs::reload) continue;
     if (key.needs == Needs::reload_within_tls && keeps_node_tls(running, wanted)) continue;

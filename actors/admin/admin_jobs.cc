@@ -39,9 +39,10 @@ void AdminJobs::run(admin::Executor::Kind kind, admin::OperatorCommand job) {
   }
   if (const auto* test = job.command.get_if<admin::TestLogin>()) {
     return submit(kind, [&node = node_, test = *test, reply] {
-      const auto users = node.tenant_rules.newest()->users->with(node.records.newest());
+      const setup::RulesRef rules = node.tenant_rules.newest();
+      const auto users = rules->users->with(node.records.newest());
       reply(admin::try_login(
-          test, *users, node.options.listeners, node.clock.now_ms(),
+          test, *users, rules->options->listeners, node.clock.now_ms(),
           [](const auth::Lookup& lookup) { return sql::Connection().read(lookup); }));
     });
   }

@@ -60,7 +60,7 @@ admin::Answer ProcessParts::part(const admin::ListListeners&) {
   const auto add = [&](const net::ListeningSocket& socket, const char* protocol) {
     const net::Listener& listener = *socket.listener;
     found.listeners.push_back({node_.epoch.node, net::name_of(socket), protocol, listener.has_tls(),
-                               static_cast<std::uint64_t>(listener.certificate_ends_s()) * 1000,
+                               static_cast<std::uint64_t>(listener.certificates()->ends_s) * 1000,
                                listener.options().proxy || listener.options().forwarded_for});
   };
   for (const net::ListeningSocket& socket : node_.listeners.sockets()) {

@@ -15,32 +15,31 @@
 
 namespace skald::actors {
 
-Acceptor::Acceptor(caf::actor_config& config, NodeState& node,
-                   std::vector<net::ListeningSocket> sockets)
-    : Pinned(config), node_(node) {
-  for (net::ListeningSocket& socket : sockets) listening_.push_back({.socket = std::move(socket)});
-}
-
 Handlers Acceptor::make_handlers() {
-  for (Listening& to : listening_) {
-    to.accept_event = event_new(loop().base(), to.socket.fd, EV_READ | EV_PERSIST,
-                                &Acceptor::on_acceptable, this);
-    SKALD_ASSERT(to.accept_event != nullptr && event_add(to.accept_event, nullptr) == 0);
-  }
   return {[this](const OwnClient& client) { take_own(client); },
+          [this](const Listen& wanted) {
+            listen(wanted);
+            return Listens{};
+          },
           [this](Stop) {
-            close_all();
+            listen({});
             return Stopped{"acceptor"};
           }};
 }
 
-void Acceptor::close_all() {
-  for (Listening& to : listening_) {
-    if (to.accept_event != nullptr) event_free(to.accept_event);
-    net::close_listening(to.socket);
+void Acceptor::listen(const Listen& wanted) {
+  for (const Listening& to : std::exchange(listening_, {})) {
+    event_free(to.accept_event);
+    if (!std::ranges::contains(wanted.sockets, to.socket.fd, &net::ListeningSocket::fd))
+      net::close_listening(to.socket);
   }
-  listening_.clear();
   if (resume_event_ != nullptr) event_free(std::exchange(resume_event_, nullptr));
+  for (const net::ListeningSocket& socket : wanted.sockets) {
+    event* const made =
+        event_new(loop().base(), socket.fd, EV_READ | EV_PERSIST, &Acceptor::on_acceptable, this);
+    SKALD_ASSERT(made != nullptr && (!wanted.accepts || event_add(made, nullptr) == 0));
+    listening_.push_back({socket, made});
+  }
 }
 
 void Acceptor::on_acceptable(evutil_socket_t fd, short, void* self) noexcept {
@@ -66,18 +65,13 @@ void Acceptor::hand_out(std::vector<AcceptedSockets> by_loop) {
 /// Accepts a client that the node itself runs, such as a bridge. These clients are few, so they are
 /// accepted even at the connection limit.
 void Acceptor::take_own(const OwnClient& client) {
-  if (!for_own_) {
-    auto made = net::Listener::make(config::Listener{});
-    SKALD_ASSERT(made.ok());
-    for_own_ = std::move(*made);
-  }
   std::vector<AcceptedSockets> by_loop(node_.loop_actors.size());
   Accepted& accepted = place(client.fd, by_loop);
   accepted.from.address = "bridge";
   accepted.from.loopback = true;
   accepted.from.own = client.identity;
   accepted.from.queue = client.queue;
-  accepted.listener = for_own_.get();
+  accepted.listener = &for_own_;
   hand_out(std::move(by_loop));
 }
 
@@ -156,8 +150,8 @@ void Acceptor::pause_accepting() {
   evtimer_add(resume_event_, &delay);
 }
 
-caf::actor spawn_acceptor(Loop& loop, NodeState& node, std::vector<net::ListeningSocket> sockets) {
-  return spawn_pinned<Acceptor>(loop, node, std::move(sockets));
+caf::actor spawn_acceptor(Loop& loop, NodeState& node) {
+  return spawn_pinned<Acceptor>(loop, node);
 }
 
 }  // namespace skald::actors

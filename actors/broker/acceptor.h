@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "actors/loop/pinned.h"
+#include "actors/messages/listen.h"
 #include "actors/messages/sockets.h"
 #include "actors/net/listening_socket.h"
 #include "actors/state/node_state.h"
@@ -19,11 +20,11 @@ namespace skald::actors {
 
 class Acceptor final : public Pinned {
  public:
-  Acceptor(caf::actor_config& config, NodeState& node, std::vector<net::ListeningSocket> sockets);
+  Acceptor(caf::actor_config& config, NodeState& node) : Pinned(config), node_(node) {}
 
   const char* name() const override { return "acceptor"; }
   Handlers make_handlers() override;
-  void on_exit() override { close_all(); }
+  void on_exit() override { listen({}); }
 
  private:
   /// Maximum number of connections accepted in one wake-up. It is large enough to empty a listen
@@ -31,6 +32,7 @@ class Acceptor final : public Pinned {
   /// (mqtt/broker/connections/handshake_queue.h) and do not overflow the backlog.
   static constexpr int kAcceptsPerWake = 1024;
 
+  void listen(const Listen& wanted);
   static void on_acceptable(evutil_socket_t fd, short what, void* self) noexcept;
   void accept_some(int fd);
   void take_own(const OwnClient& client);
@@ -39,7 +41,6 @@ class Acceptor final : public Pinned {
   bool accept_one(int fd, std::vector<AcceptedSockets>& by_loop);
   void log_refusal(const net::Peer& peer, std::uint16_t port, bool is_full);
   void pause_accepting();
-  void close_all();
 
   struct Listening {
     net::ListeningSocket socket;
@@ -50,7 +51,7 @@ class Acceptor final : public Pinned {
   std::vector<Listening> listening_;
   event* resume_event_ = nullptr;
   // The listener settings for clients that the node itself runs: plain MQTT, without an address.
-  std::shared_ptr<net::Listener> for_own_;
+  const net::Listener for_own_{config::Listener{}};
   std::uint64_t next_refusal_line_us_ = 0;
   std::uint64_t last_number_ = 0;  // the last broker::Peer::number assigned
 };

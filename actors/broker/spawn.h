@@ -3,9 +3,6 @@
 #pragma once
 
 #include <caf/fwd.hpp>
-#include <vector>
-
-#include "actors/net/listening_socket.h"
 
 namespace skald::actors {
 
@@ -15,6 +12,6 @@ struct NodeState;
 caf::actor spawn_authenticator(caf::actor_system& system, NodeState& node);
 caf::actor spawn_route_keeper(Loop& loop, NodeState& node);
 caf::actor spawn_loop_actor(Loop& loop, NodeState& node);
-caf::actor spawn_acceptor(Loop& loop, NodeState& node, std::vector<net::ListeningSocket> sockets);
+caf::actor spawn_acceptor(Loop& loop, NodeState& node);
 
 }  // namespace skald::actors

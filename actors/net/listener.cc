@@ -9,22 +9,12 @@
 
 namespace skald::actors::net {
 
-Listener::Listener(const config::Listener& options, config::Networks proxies)
+Listener::Listener(const config::Listener& options, const Listener* predecessor)
     : options_(options),
-      proxies_(std::move(proxies)),
-      rules_{.path = options.path,
-             .origins = options.origins,
-             .forwarded_for = options.forwarded_for} {}
-
-Result<std::shared_ptr<Listener>> Listener::make(const config::Listener& options) {
-  auto proxies = config::Networks::parse(options.proxy_from);
-  if (!proxies) return proxies.error();
-  const std::shared_ptr<Listener> made(new Listener(options, std::move(*proxies)));
-  auto certificates = made->read_certificates();
-  if (!certificates) return certificates.error();
-  made->use(std::move(*certificates));
-  return made;
-}
+      proxies_(*config::Networks::parse(options.proxy_from)),
+      rules_{
+          .path = options.path, .origins = options.origins, .forwarded_for = options.forwarded_for},
+      trust_(predecessor != nullptr ? predecessor->trust_ : std::make_shared<Trust>()) {}
 
 const char* Listener::speaks() const {
   switch (options_.protocol) {
@@ -44,8 +34,9 @@ Transport Listener::open(int fd) const {
   Transport transport(fd);
   if (options_.proxy) transport = Transport(fd, std::make_unique<ProxyLayer>(std::move(transport)));
   if (has_tls()) {
-    transport = Transport(fd, std::make_unique<TlsLayer>(std::move(transport), context().get(),
-                                                         options_.user_from, keys()));
+    const auto own = certificates();
+    transport = Transport(fd, std::make_unique<TlsLayer>(std::move(transport), own->context.get(),
+                                                         options_.user_from, own->keys));
   }
   if (config::has_websocket(options_.protocol)) {
     transport = Transport(fd, std::make_unique<WebSocketLayer>(std::move(transport), rules_));
@@ -59,51 +50,39 @@ bool Listener::is_proxy(const Peer& peer) const {
 }
 
 const char* Listener::why_untrusted(const Transport& transport, std::uint32_t& version) const {
-  const std::uint32_t newest = version_;
-  if ((options_.client_ca_file.empty() && options_.psk_file.empty()) || version == newest)
-    return nullptr;
-  Introduction client;
-  transport.introduce(client);
-  const char* const why = client.key != nullptr ? client.key->why_untrusted(*keys())
-                                                : why_client_untrusted(client.tls, context().get());
-  if (why == nullptr) version = newest;
+  std::uint64_t newest = version;
+  // Read these before the verdict, because close() empties them after it.
+  const auto newer = trust_->certificates.newer(newest);
+  const char* why = trust_->why_closed;
+  if (why == nullptr && newer && (!options_.client_ca_file.empty() || newer->keys)) {
+    Introduction client;
+    transport.introduce(client);
+    why = client.key != nullptr ? client.key->why_untrusted(*newer->keys)
+                                : why_client_untrusted(client.tls, newer->context.get());
+  }
+  if (why == nullptr) version = static_cast<std::uint32_t>(newest);
   return why;
 }
 
-Result<Certificates> Listener::read_certificates() const {
-  auto read = has_tls() ? load_certificates(options_) : Certificates{};
+Result<Certificates> Listener::read_certificates(const config::Listener& wanted) const {
+  auto read = config::has_tls(wanted.protocol) ? load_certificates(wanted) : Certificates{};
   // A start only warns of a failed trial. A reload must not lock out the clients that work now.
-  const std::lock_guard lock(mutex_);
-  if (read && !read->trial && certificates_.context && certificates_.trial)
-    return read->trial.error();
+  const auto old = certificates();
+  if (read && !read->trial && old && old->context && old->trial) return read->trial.error();
   return read;
 }
 
 void Listener::use(Certificates certificates) {
   for (const std::string& warning : certificates.warnings) log_warning("{}", warning);
-  const std::lock_guard lock(mutex_);
-  std::swap(certificates_, certificates);  // frees the old keys after the lock is released
-  ++version_;
+  trust_->certificates.publish(std::make_shared<const Certificates>(std::move(certificates)));
 }
 
-std::int64_t Listener::certificate_ends_s() const {
-  const std::lock_guard lock(mutex_);
-  return certificates_.ends_s;
-}
-
-std::vector<Expiry> Listener::expiries() const {
-  const std::lock_guard lock(mutex_);
-  return certificates_.expiries;
-}
-
-std::shared_ptr<const config::SharedKeys> Listener::keys() const {
-  const std::lock_guard lock(mutex_);
-  return certificates_.keys;
-}
-
-std::shared_ptr<SSL_CTX> Listener::context() const {
-  const std::lock_guard lock(mutex_);
-  return certificates_.context;
+void Listener::close(const char* why) {
+  trust_->why_closed = why;
+  // An accepted socket may still wait for its handshake. That fails with an empty context.
+  Certificates none;
+  none.context = {SSL_CTX_new(TLS_server_method()), &SSL_CTX_free};
+  use(std::move(none));
 }
 
 }  // namespace skald::actors::net

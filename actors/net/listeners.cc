@@ -11,6 +11,9 @@ namespace skald::actors::net {
 
 namespace {
 
+using Kind = config::ListenerChange::Kind;
+using Sockets = std::vector<ListeningSocket>;
+
 constexpr std::uint32_t kAdminBacklog = 128;
 
 config::Listener listener_of(const config::AdminOptions& admin) {
@@ -55,31 +58,26 @@ Result<std::vector<std::string>> check_listeners(const config::Options& options)
 }
 
 Status Listeners::make(const config::Options& options) {
-  for (const config::Listener& one : options.listeners) {
-    auto listener = Listener::make(one);
-    if (!listener) return in_section("[[listener]]", listener.error());
-    all_.push_back(std::move(*listener));
-  }
-  if (options.admin.port == 0) return {};
-  auto listener = Listener::make(listener_of(options.admin));
-  if (!listener) return in_section("[admin]", listener.error());
-  admin_ = std::move(*listener);
-  all_.push_back(admin_);
+  if (options.admin.port != 0) admin_ = std::make_shared<Listener>(listener_of(options.admin));
+  auto plan = read(options.listeners);
+  if (!plan) return plan.error();
+  use(std::move(*plan));
   return {};
 }
 
-Result<std::vector<ListeningSocket>> Listeners::open() {
-  sockets_.clear();
+Status Listeners::open() {
+  Sockets all;
   for (const auto& listener : all_) {
     if (listener == admin_) continue;
     auto opened = open_listener(listener);
     if (!opened) {
-      for (const ListeningSocket& socket : std::exchange(sockets_, {})) close_listening(socket);
+      std::ranges::for_each(all, close_listening);
       return in_section("[[listener]]", opened.error());
     }
-    sockets_.insert(sockets_.end(), opened->begin(), opened->end());
+    all.append_range(*opened);
   }
-  return sockets_;
+  sockets_.publish(std::make_shared<const Sockets>(std::move(all)));
+  return {};
 }
 
 Result<std::optional<ListeningSocket>> Listeners::open_admin() {
@@ -90,24 +88,85 @@ Result<std::optional<ListeningSocket>> Listeners::open_admin() {
   return admin_socket_;
 }
 
-Result<std::vector<Certificates>> Listeners::read_certificates() const {
-  std::vector<Certificates> all;
+Result<Listeners::Plan> Listeners::read(const std::vector<config::Listener>& wanted) const {
+  std::vector<config::Listener> running;
   for (const auto& listener : all_) {
-    auto read = listener->read_certificates();
-    if (!read) return in_section(listener == admin_ ? "[admin]" : "[[listener]]", read.error());
-    all.push_back(std::move(*read));
+    if (listener != admin_) running.push_back(listener->options());
   }
-  return all;
+  Plan plan;
+  for (const config::ListenerChange& change : config::listener_changes(running, wanted)) {
+    Step& step = plan.emplace_back(change);
+    if (change.kind != Kind::opened) step.old = all_[change.running];
+    if (change.kind == Kind::kept) {
+      step.listener = step.old;
+    } else if (change.kind != Kind::closed) {
+      step.listener = std::make_shared<Listener>(
+          change.listener, change.why_closed == nullptr ? step.old.get() : nullptr);
+    }
+  }
+  if (admin_) plan.push_back({{Kind::kept, admin_->options()}, admin_, admin_});
+  for (Step& step : plan) {
+    if (!step.listener) continue;
+    auto files = (step.old ? step.old : step.listener)->read_certificates(step.change.listener);
+    if (!files)
+      return in_section(step.listener == admin_ ? "[admin]" : "[[listener]]", files.error());
+    step.certificates = std::move(*files);
+  }
+  return plan;
 }
 
-void Listeners::use(std::vector<Certificates> certificates) {
-  for (std::size_t i = 0; i < all_.size(); ++i) all_[i]->use(std::move(certificates[i]));
+Status Listeners::bind(Plan& plan) const {
+  Sockets leaving;
+  for (const ListeningSocket& socket : sockets()) {
+    Step& step = *std::ranges::find(plan, socket.listener, &Step::old);
+    step.sockets.push_back(socket);
+    if (!step.listener) leaving.push_back(socket);
+  }
+  Sockets added;
+  const auto undo = [&added](const Error& error) {
+    std::ranges::for_each(added, close_listening);
+    return in_section("[[listener]]", error);
+  };
+  for (Step& step : plan) {
+    if (step.old) continue;
+    const auto opened = open_listener(step.listener, leaving);
+    if (!opened) return undo(opened.error());
+    added.append_range(step.sockets = *opened);
+  }
+  for (Step& step : plan) {
+    for (ListeningSocket& socket : step.sockets) {
+      step.change.listener.port = socket.port;  // in place of 0
+      if (step.change.kind != Kind::changed) continue;
+      if (const Status done = adjust(socket, step.change.listener); !done)
+        return undo(done.error());
+      socket.listener = step.listener;
+    }
+  }
+  return {};
+}
+
+std::vector<std::string> Listeners::use(Plan plan) {
+  std::vector<std::string> lines;
+  Sockets all;
+  all_.clear();
+  for (Step& step : plan) {
+    if (step.change.kind != Kind::kept) lines.push_back(step.change.text());
+    if (step.old && step.old != step.listener) retired_.push_back(step.old);
+    if (step.change.why_closed != nullptr) step.old->close(step.change.why_closed);
+    if (!step.listener) continue;
+    step.listener->use(std::move(step.certificates));
+    all_.push_back(step.listener);
+    all.append_range(step.sockets);
+  }
+  sockets_.publish(std::make_shared<const Sockets>(std::move(all)));
+  return lines;
 }
 
 std::vector<Expiry> Listeners::expiries() const {
   std::vector<Expiry> all;
   for (const auto& listener : all_) {
-    for (Expiry& one : listener->expiries()) all.push_back(std::move(one));
+    const auto certificates = listener->certificates();
+    all.append_range(certificates->expiries);
   }
   return all;
 }

@@ -8,6 +8,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 
@@ -55,6 +56,10 @@ bool is_abandoned(const sockaddr_un& address) {
   return refused;
 }
 
+mode_t mode_of(config::SocketAccess access) {
+  return access == config::SocketAccess::group ? 0660 : 0666;
+}
+
 /// Listens on a unix socket. chmod() precedes listen(), so nobody can connect before the
 /// permissions are set.
 Result<ListeningSocket> listen_on_path(const std::string& path, int backlog,
@@ -69,9 +74,8 @@ Result<ListeningSocket> listen_on_path(const std::string& path, int backlog,
   }
   const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   if (fd < 0) return failure(path, "make a socket for");
-  const mode_t mode = access == config::SocketAccess::group ? 0660 : 0666;
   if (bind(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
-      chmod(path.c_str(), mode) != 0 || listen(fd, backlog) != 0) {
+      chmod(path.c_str(), mode_of(access)) != 0 || listen(fd, backlog) != 0) {
     const Error error = failure(path, "listen on");
     close(fd);
     return error;
@@ -79,38 +83,10 @@ Result<ListeningSocket> listen_on_path(const std::string& path, int backlog,
   return ListeningSocket{.fd = fd, .address = path, .port = 0, .listener = {}};
 }
 
-/// Listens on 127.0.0.1 and, if available, on ::1, with the same port.
-Status listen_on_localhost(std::uint16_t port, std::uint32_t backlog,
-                           std::vector<ListeningSocket>& open) {
-  const auto probe = listen_on("::1", 0, 1);
-  if (probe) close(probe->fd);
-  // With port 0, retry: the port that the kernel picks on 127.0.0.1 may be taken on ::1.
-  for (int left = port == 0 ? 20 : 1;; --left) {
-    auto four = listen_on("127.0.0.1", port, backlog);
-    if (!four) return four.error();
-    if (!probe) {
-      open = {std::move(*four)};
-      return {};
-    }
-    auto six = listen_on("::1", four->port, backlog);
-    if (six) {
-      open = {std::move(*four), std::move(*six)};
-      return {};
-    }
-    close(four->fd);
-    if (left == 1) return six.error();
-  }
-}
-
-}  // namespace
-
-std::string name_of(const ListeningSocket& socket) {
-  if (config::is_socket_path(socket.address)) return socket.address;
-  return socket.address + ":" + std::to_string(socket.port);
-}
-
+/// Listens on a numeric address. With `shares`, the port may be in use by sockets of this process
+/// that have SO_REUSEPORT.
 Result<ListeningSocket> listen_on(const std::string& address, std::uint16_t port,
-                                  std::uint32_t backlog) {
+                                  std::uint32_t backlog, bool shares) {
   const std::string where = address + ":" + std::to_string(port);
   addrinfo hints{};
   hints.ai_family = AF_UNSPEC;
@@ -124,20 +100,25 @@ Result<ListeningSocket> listen_on(const std::string& address, std::uint16_t port
   if (fd < 0) {
     freeaddrinfo(found);
     // `::` means all addresses, so fall back to IPv4 if the kernel has no IPv6.
-    if (address == "::" && errno == EAFNOSUPPORT) return listen_on("0.0.0.0", port, backlog);
+    if (address == "::" && errno == EAFNOSUPPORT)
+      return listen_on("0.0.0.0", port, backlog, shares);
     return failure(where, "make a socket for");
   }
   set_int(fd, SOL_SOCKET, SO_REUSEADDR, 1);
+  set_int(fd, SOL_SOCKET, SO_REUSEPORT, shares);
   // Let `::` accept IPv4 connections too, whatever the system's default is.
   if (found->ai_family == AF_INET6) set_int(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0);
   set_inherited_options(fd);
   const int bound = bind(fd, found->ai_addr, found->ai_addrlen);
   freeaddrinfo(found);
   if (bound != 0 || listen(fd, static_cast<int>(backlog)) != 0) {
-    const Error error = failure(where, "listen on");
+    const bool is_privileged = errno == EACCES;
+    Error error = failure(where, "listen on");
+    if (is_privileged) error.message += "; a port below 1024 needs CAP_NET_BIND_SERVICE or root";
     close(fd);
     return error;
   }
+  set_int(fd, SOL_SOCKET, SO_REUSEPORT, 0);
   sockaddr_storage actual{};
   socklen_t size = sizeof actual;
   getsockname(fd, reinterpret_cast<sockaddr*>(&actual), &size);
@@ -145,21 +126,61 @@ Result<ListeningSocket> listen_on(const std::string& address, std::uint16_t port
   return ListeningSocket{.fd = fd, .address = self.address, .port = self.port, .listener = {}};
 }
 
-Result<std::vector<ListeningSocket>> open_listener(const std::shared_ptr<Listener>& listener) {
-  const config::Listener& options = listener->options();
-  std::vector<ListeningSocket> open;
-  if (options.bind != config::kLocalhost) {
-    auto socket =
-        config::is_socket_path(options.bind)
-            ? listen_on_path(options.bind, static_cast<int>(options.backlog), options.socket_access)
-            : listen_on(options.bind, options.port, options.backlog);
-    if (!socket) return socket.error();
-    open.push_back(std::move(*socket));
-  } else if (Status both = listen_on_localhost(options.port, options.backlog, open); !both) {
-    return both.error();
+/// Listens on 127.0.0.1 and, if available, on ::1, with the same port.
+Result<std::vector<ListeningSocket>> listen_on_localhost(std::uint16_t port, std::uint32_t backlog,
+                                                         bool shares) {
+  const auto probe = listen_on("::1", 0, 1, false);
+  if (probe) close(probe->fd);
+  // With port 0, retry: the port that the kernel picks on 127.0.0.1 may be taken on ::1.
+  for (int left = port == 0 ? 20 : 1;; --left) {
+    auto four = listen_on("127.0.0.1", port, backlog, shares);
+    if (!four) return four.error();
+    if (!probe) return std::vector{*four};
+    auto six = listen_on("::1", four->port, backlog, shares);
+    if (six) return std::vector{*four, *six};
+    close(four->fd);
+    if (left == 1) return six.error();
   }
-  for (ListeningSocket& socket : open) socket.listener = listener;
+}
+
+Result<std::vector<ListeningSocket>> listen_for(const config::Listener& options, bool shares) {
+  if (options.bind == config::kLocalhost)
+    return listen_on_localhost(options.port, options.backlog, shares);
+  const auto socket =
+      config::is_socket_path(options.bind)
+          ? listen_on_path(options.bind, static_cast<int>(options.backlog), options.socket_access)
+          : listen_on(options.bind, options.port, options.backlog, shares);
+  if (!socket) return socket.error();
+  return std::vector{*socket};
+}
+
+}  // namespace
+
+std::string name_of(const ListeningSocket& socket) {
+  if (config::is_socket_path(socket.address)) return socket.address;
+  return socket.address + ":" + std::to_string(socket.port);
+}
+
+Result<std::vector<ListeningSocket>> open_listener(const std::shared_ptr<Listener>& listener,
+                                                   const std::vector<ListeningSocket>& leaving) {
+  // The old sockets must stay open, because the reload may yet fail. The port is shared only for
+  // this moment, so that no other process can take a part of the clients.
+  const std::uint16_t port = listener->options().port;
+  const bool shares = port != 0 && std::ranges::contains(leaving, port, &ListeningSocket::port);
+  for (const ListeningSocket& old : leaving) set_int(old.fd, SOL_SOCKET, SO_REUSEPORT, shares);
+  auto open = listen_for(listener->options(), shares);
+  for (const ListeningSocket& old : leaving) set_int(old.fd, SOL_SOCKET, SO_REUSEPORT, 0);
+  if (!open) return open;
+  for (ListeningSocket& socket : *open) socket.listener = listener;
   return open;
+}
+
+Status adjust(const ListeningSocket& socket, const config::Listener& wanted) {
+  if ((wanted.socket_access != socket.listener->options().socket_access &&
+       chmod(socket.address.c_str(), mode_of(wanted.socket_access)) != 0) ||
+      listen(socket.fd, static_cast<int>(wanted.backlog)) != 0)
+    return failure(name_of(socket), "change the socket");
+  return {};
 }
 
 bool lacks_address(const Error& error) {

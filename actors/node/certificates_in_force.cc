@@ -27,25 +27,25 @@ Status CertificatesInForce::begin() {
   return {};
 }
 
-Status CertificatesInForce::renew(const config::Options& wanted) {
+Result<std::vector<std::string>> CertificatesInForce::renew(const config::Options& wanted) {
   refused_.clear();
-  auto of_listeners = node_.listeners.read_certificates();
+  auto of_listeners = node_.listeners.read(wanted.listeners);
   if (!of_listeners) return of_listeners.error();
-  if (Status checked = net::check_outgoing_keys(wanted); !checked) return checked;
+  if (Status checked = net::check_outgoing_keys(wanted); !checked) return checked.error();
   auto of_cluster = read_of_cluster(wanted);
   if (!of_cluster) return of_cluster.error();
   std::vector<net::Expiry> read = of_cluster->expiries;
-  for (const net::Certificates& one : *of_listeners)
-    read.insert(read.end(), one.expiries.begin(), one.expiries.end());
+  for (const auto& step : *of_listeners) read.append_range(step.certificates.expiries);
   if (std::string why = node::reload_refusal(in_force(), read, machine_s()); !why.empty()) {
     refused_ = std::move(read);
     return Error{std::move(why)};
   }
-  node_.listeners.use(std::move(*of_listeners));
+  if (Status bound = node_.listeners.bind(*of_listeners); !bound) return bound.error();
+  std::vector<std::string> changes = node_.listeners.use(std::move(*of_listeners));
   of_cluster_ = std::move(*of_cluster);
   if (of_cluster_.context) node_.network->renew_tls(of_cluster_.context);
   note_expiries(*noted_);
-  return {};
+  return changes;
 }
 
 bool CertificatesInForce::take_retry() {

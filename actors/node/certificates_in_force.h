@@ -7,6 +7,7 @@
 #include <openssl/ssl.h>
 
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "actors/net/node_certificates.h"
@@ -24,9 +25,10 @@ class CertificatesInForce {
   /// Creates the node's listeners and reads all certificates. An error message names the setting
   /// and the file at fault. Requires: the node has its rules.
   Status begin();
-  /// Reloads the certificates from their files, either all or none; see node::reload_refusal().
-  /// Requires: in a cluster, the network is open.
-  Status renew(const config::Options& wanted);
+  /// Takes the wanted listeners and reloads the certificates, either all or none; see
+  /// node::reload_refusal(). Returns the lines of net::Listeners::use(). Requires: in a cluster,
+  /// the network is open.
+  Result<std::vector<std::string>> renew(const config::Options& wanted);
   /// True, once, when the files that the last renew() has refused for their dates can be used.
   bool take_retry();
   /// Warns of certificates and revocation lists that expire soon. Call it often.

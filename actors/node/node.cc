@@ -22,6 +22,7 @@
 #include "actors/loop/ticker.h"
 #include "actors/messages/cluster.h"
 #include "actors/messages/lifecycle.h"
+#include "actors/messages/listen.h"
 #include "actors/messages/sockets.h"
 #include "actors/monitor/spawn.h"
 #include "actors/node/certificates_in_force.h"
@@ -248,8 +249,10 @@ class Node {
     watched_.watch(state_.options, config->options);
     auto users = load_users(config->options);
     if (!users) return users.error();
-    if (const Status renewed = certificates_.renew(config->options); !renewed)
-      return renewed.error();
+    const auto changes = certificates_.renew(config->options);
+    if (!changes) return changes.error();
+    // New clients wait until the loops have the users and roles that go with the new listeners.
+    if (!changes->empty()) listen(false);
     log_warnings(config->warnings);
     log_waiting_for_restart(state_.options, config->options);
     ReloadStatus::Outcome outcome{
@@ -257,15 +260,23 @@ class Node {
     set_log_level(config->options.log.level);
     log_warnings((*users)->warnings());
     rules_.set(*users, std::move(config->options));
+    if (!changes->empty()) listen(true);
+    for (const std::string& line : *changes) log_info("reload: {}", config::escaped(line));
+    if (!changes->empty()) log_listeners();
+    outcome.listeners = *changes;
     core_.send(monitor_, rules_.configured());
     outcome.skipped = rules_.await_edits();
     rules_.await_queues_of_sinks();
     run_sinks_and_bridges();
     log_info("reload: {} users, {} tenants in files", (*users)->size(),
              rules_.file().tenants.size());
-    // Use the startup options, because a reload does not change listeners.
-    log_who_is_let_in(*(*users)->with(state_.records.newest()), state_.options);
+    log_who_is_let_in(*(*users)->with(state_.records.newest()), rules_.file());
     return outcome;
+  }
+
+  void listen(bool accepts) {
+    core_.send(state_.acceptor, Listen{state_.listeners.sockets(), accepts});
+    core_.await<Listens>(1);
   }
 
   void divide_descriptors(const config::Options& in_force) {
@@ -425,10 +436,7 @@ class Node {
   static std::size_t index(StoreKind kind) { return static_cast<std::size_t>(kind); }
 
   Status open_client_ports() {
-    auto sockets = wait_.retry([this] { return state_.listeners.open(); });
-    if (!sockets) return sockets.error();
-    sockets_ = std::move(*sockets);
-    return {};
+    return wait_.retry([this] { return state_.listeners.open(); });
   }
 
   Status open_admin_port() {
@@ -455,7 +463,7 @@ class Node {
   Status open_cluster() {
     // The client ports were opened only to check that they are available. Close them while this
     // node waits for its cluster, so that clients try another node.
-    for (const net::ListeningSocket& socket : sockets_) net::close_listening(socket);
+    std::ranges::for_each(state_.listeners.sockets(), net::close_listening);
     start_monitor();
     Result<cluster::Start> start = membership_.emplace(state_, *data_.get()).read();
     if (!start) return start.error();
@@ -557,11 +565,11 @@ class Node {
 
   Status open_listeners() {
     if (network_) {  // certificates may have been renewed while this node waited for its cluster
-      if (Status renewed = certificates_.renew(rules_.file()); !renewed)
+      if (const auto renewed = certificates_.renew(rules_.file()); !renewed)
         log_errors("the old certificates are kept: ", renewed.error().message);
       if (Status opened = open_client_ports(); !opened) return opened;
     }
-    spawn_all(sockets_);
+    spawn_all();
     watch();  // the wait for the lease begins now
     lifecycle_->listens();
     return {};
@@ -577,10 +585,14 @@ class Node {
     rules_.tell();
     run_sinks_and_bridges();
     for (auto& loop : loops_) loop->start();
-    log_how_to_let_in(*rules_.configured().users->with(state_.records.newest()), state_.options);
     lifecycle_->serves();
     state_.lifecycle = lifecycle_->state();
-    for (const net::ListeningSocket& socket : std::exchange(sockets_, {})) {
+    log_listeners();
+  }
+
+  void log_listeners() {
+    log_how_to_let_in(*rules_.configured().users->with(state_.records.newest()), rules_.file());
+    for (const net::ListeningSocket& socket : state_.listeners.sockets()) {
       log_info(
           "Skald listens on {} for {} (node {}, pid {}, {} loops, {} workers, at most {} "
           "connections: {} file descriptors)",
@@ -590,7 +602,7 @@ class Node {
     }
   }
 
-  void spawn_all(std::vector<net::ListeningSocket> sockets) {
+  void spawn_all() {
     state_.authenticator = spawn_authenticator(system_, state_);
     core_.watch(state_.authenticator);
     const auto dist = std::ranges::find(store_loops_, index(StoreKind::dist), &Loop::index);
@@ -605,7 +617,8 @@ class Node {
       state_.loop_actors[i] = spawn_loop_actor(*loops.back(), state_);
       core_.watch(state_.loop_actors[i]);
     }
-    state_.acceptor = spawn_acceptor(*loops.front(), state_, std::move(sockets));
+    state_.acceptor = spawn_acceptor(*loops.front(), state_);
+    send_to(state_.acceptor, Listen{state_.listeners.sockets()});
     core_.watch(state_.acceptor);
     loops_ = std::move(loops);
     tell_of({state_.epoch, state_.loop_actors, state_.route_keeper});
@@ -647,7 +660,6 @@ class Node {
   UnusedMemory unused_memory_;
   std::unique_ptr<Loop> control_loop_;
   caf::actor monitor_;
-  std::vector<net::ListeningSocket> sockets_;  // held until they are passed to the acceptor
   std::optional<net::ListeningSocket> admin_socket_;
   std::optional<node::Lifecycle> lifecycle_;
   bool starts_again_ = false;

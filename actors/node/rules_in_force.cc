@@ -14,7 +14,6 @@ namespace skald::actors {
 
 namespace {
 
-constexpr std::chrono::seconds kGrace{10};
 constexpr std::chrono::milliseconds kPoll{5};
 
 }  // namespace
@@ -71,7 +70,7 @@ bool RulesInForce::take_records() {
   const setup::RulesInForce::News news = in_force_.take(*table, node_.author());
   if (news.has_options) node_.tenant_rules.publish(in_force_.rules());
   if (records::has_had_users(*table) && !std::exchange(has_stored_users_, true)) {
-    log_who_is_let_in(*rules().users->with(table), node_.options);
+    log_who_is_let_in(*rules().users->with(table), file());
   }
   if (news.has_limits) {
     log_warning(
@@ -115,9 +114,7 @@ void RulesInForce::tell() {
 
 void RulesInForce::apply() {
   tell();
-  std::size_t left = node_.loop_actors.size();
-  bool late = false;
-  while (left > 0 && !late) late = !core_.take_mail(kGrace, [&left](RulesTaken) { --left; });
+  core_.await<RulesTaken>(node_.loop_actors.size());
 }
 
 }  // namespace skald::actors

@@ -35,7 +35,7 @@ std::uint64_t DescriptorBudget::clients(std::size_t loops, const config::Options
   constexpr std::uint64_t kPerClient = 8, kPerKafkaSink = 32;
   constexpr std::uint64_t kLeastReserve = 200, kLeastClients = 32;
 
-  std::uint64_t reserve = kProcess + kPerLoop * loops + 2 * started.listeners.size();
+  std::uint64_t reserve = kProcess + kPerLoop * loops + 2 * in_force.listeners.size();
   if (!started.node.data_dir.empty()) reserve += 4 * database_files + kWorkingFiles;
   if (started.admin.port != 0) reserve += http_connections;
   // Links to other nodes get as many as guests. After a lapse, old and new loops exist together.

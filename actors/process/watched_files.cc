@@ -79,9 +79,10 @@ WatchedFiles::WatchedFiles(std::string config_file) : config_file_(std::move(con
 
 void WatchedFiles::note() { noted_ = look(); }
 
-void WatchedFiles::watch(const config::Options& at_start, const config::Options& wanted) {
+void WatchedFiles::watch(config::Options at_start, const config::Options& wanted) {
+  at_start.listeners.clear();
   std::erase_if(noted_, [this](const auto& file) { return file.first != config_file_; });
-  for (const config::Options* options : {&at_start, &wanted}) {
+  for (const config::Options* options : {&std::as_const(at_start), &wanted}) {
     for (const auto& [key, path] : files_named_in(*options)) noted_[path] = stamp_of_file(path);
   }
 }
@@ -143,8 +144,9 @@ std::shared_ptr<const std::map<std::string, std::string>> digests_of(const confi
     }
   }
   for (const config::Key& key : config::keys()) {
-    const bool is_own =
-        key.section == "log" || key.section == "backup" || key.section == config::kSecretSection;
+    const bool is_own = key.section == "log" || key.section == "backup" ||
+                        key.section == config::kListenerSection ||
+                        key.section == config::kSecretSection;
     if (key.needs != config::Needs::reload || is_own || names_a_file(key)) continue;
     const std::size_t tables = config::count_of(options, key.section);
     for (std::size_t i = 0; i < tables; ++i) {

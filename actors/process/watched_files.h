@@ -24,9 +24,9 @@ class WatchedFiles {
   /// Records the current state of all files. Call it when a reload begins.
   void note();
   /// Watches the files named in the new configuration (`wanted`) and in the one that the node
-  /// started with (`at_start`). The files of `at_start` stay in use, because a reload does not
-  /// change listeners.
-  void watch(const config::Options& at_start, const config::Options& wanted);
+  /// started with (`at_start`). Some files of `at_start` stay in use, such as the admin port's
+  /// certificate.
+  void watch(config::Options at_start, const config::Options& wanted);
   /// Returns a file that has changed since note(), or empty. Changes count only after all files
   /// have been stable for a second, because a certificate and its key are written one after the
   /// other.
@@ -46,8 +46,8 @@ class WatchedFiles {
 };
 
 /// A digest of each thing that the nodes of a cluster should share, by its key: users, permissions,
-/// tenants, authorities, revocation lists, and all reloadable keys except those of [log] and
-/// [backup].
+/// tenants, authorities, revocation lists, and all reloadable keys except those of [log],
+/// [backup] and [[listener]].
 std::shared_ptr<const std::map<std::string, std::string>> digests_of(const config::Loaded& loaded);
 
 }  // namespace skald::actors

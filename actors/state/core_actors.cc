@@ -15,6 +15,7 @@ namespace {
 
 /// The timeout for each shutdown step. If it expires, the node exits without an orderly stop.
 constexpr std::chrono::seconds kStopGrace{10};
+constexpr std::chrono::seconds kReplyGrace{10};
 
 }  // namespace
 
@@ -35,6 +36,11 @@ bool CoreActors::take_mail(std::chrono::milliseconds timeout, const Handlers& ha
       handle, [this](const caf::down_msg& down) { on_down(down.source); }, caf::others >> ignore,
       caf::after(std::chrono::milliseconds(0)) >> [] {});
   return true;
+}
+
+void CoreActors::take_mail_while(const std::size_t& left, const Handlers& handlers) {
+  while (left > 0 && take_mail(kReplyGrace, handlers)) {
+  }
 }
 
 void CoreActors::watch(const caf::actor& actor) {

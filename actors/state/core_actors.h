@@ -31,6 +31,12 @@ class CoreActors {
   /// thread would block and stop handling signals.
   bool take_mail(std::chrono::milliseconds timeout, const Handlers& handlers = {});
 
+  /// Waits for `count` replies, or until no message has come for a long time.
+  template <class Reply>
+  void await(std::size_t count) {
+    take_mail_while(count, [&count](Reply) { --count; });
+  }
+
   void watch(const caf::actor& actor);
   /// The name of the first watched actor that has ended, or empty.
   const std::string& ended() const { return ended_; }
@@ -43,6 +49,7 @@ class CoreActors {
   bool end(const std::vector<caf::actor>& actors);
 
  private:
+  void take_mail_while(const std::size_t& left, const Handlers& handlers);
   void on_down(const caf::actor_addr& gone);
 
   std::vector<std::pair<caf::actor_addr, std::string>> watched_;

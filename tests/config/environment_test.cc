@@ -139,8 +139,7 @@ BOOST_AUTO_TEST_CASE(what_a_reload_does_not_take_is_told) {
                       "[mqtt]\nconnect_timeout_ms = 500") ==
               Lines{"[node] loops = 2 (now 0)", "[mqtt] connect_timeout_ms = 500 (now 10000)",
                     "[admin] port = 0 (now 9883)", "[log] file = \"/a\" (now \"\")"}));
-  BOOST_TEST((changes("", "[[listener]]\nport = 1\n[[listener]]\nport = 2") ==
-              Lines{"2 [[listener]] (now 1)", "[[listener]] port = 1 (now 1883)"}));
+  BOOST_TEST(changes("", "[[listener]]\nport = 1\n[[listener]]\nport = 2").empty());
   BOOST_TEST((changes("", "[store.inbox.balancer.range_leader]\nenabled = false") ==
               Lines{"[store.inbox.balancer.range_leader] enabled = false (now true)"}));
 }

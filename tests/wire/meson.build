@@ -11,7 +11,7 @@ wire_tests = {
   'retained': ['retained_test', 'retained_rules_test', 'retained_feed_test', 'on_disk_test',
                'retained_first_test', 'two_writers_test'],
   'listeners': ['listener_test', 'socket_test', 'proxies_test', 'client_address_test',
-                'expiry_test', 'segments_test', 'psk_test', 'key_pairs_test'],
+                'expiry_test', 'segments_test', 'psk_test', 'key_pairs_test', 'reload_test'],
   'auth': ['taking_away_test', 'database_test', 'common_names_test', 'own_authority_test',
            'fail_closed_test', 'claims_test', 'neighbours_test', 'device_logins_test',
            'auth_test', 'login_test', 'rights_test', 'token_test', 'auth_service_test',

@@ -86,8 +86,6 @@ Result<DirectoryRef> Directory::make(DirectorySource source, const Directory* be
 }
 
 void Directory::inherit(const Directory& before) {
-  // A reload does not change the listeners.
-  files_->source.default_roles.listeners = before.default_roles().listeners;
   files_->removed = before.files_->removed;
   if (!admits_unlisted()) return;
   const auto refuse = [this](const std::string& name) {

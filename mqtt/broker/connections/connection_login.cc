@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "config/base/release.h"
+#include "config/listener_changes.h"
 #include "config/problems/kinds.h"
 #include "mqtt/access/auth/bans.h"
 #include "mqtt/access/auth/scram.h"
@@ -84,16 +85,22 @@ bool Connection::close_if_barred() {
   const auth::Directory& users = loop().authority.directory();
   const auth::Identity* const who = access_.identity.get();
   const std::uint64_t now_ms = loop().now_ms;
+  const bool is_new = session_.state() == Session::State::connecting;
   if (auth::is_address_banned(*users.records(), peer_.address, now_ms) ||
       (who &&
        auth::is_client_banned(*users.records(), who->tenant, who->user, client_id(), now_ms))) {
     // MQTT has the reason code Banned only for CONNACK, not for DISCONNECT.
-    const bool is_new = session_.state() == Session::State::connecting;
     close(is_new ? codec::ReasonCode::banned : codec::ReasonCode::administrative_action,
           is_new ? End::not_authorized : End::administrative, "banned");
     return true;
   }
   const char* why = transport_.why_untrusted();
+  if (why == config::kListenerClosed || why == config::kListenerChanged) {
+    // No error in a CONNACK, because the client's next try may succeed.
+    close(is_new ? codec::ReasonCode::server_unavailable : codec::ReasonCode::administrative_action,
+          End::administrative, why);
+    return true;
+  }
   if (why == nullptr && who) why = loop().authority.why_barred(*who, client_id(), peer_);
   if (why == nullptr && who && who->token && users.tokens() &&
       users.tokens()->lacks_audience(*who->token)) {

@@ -17,10 +17,12 @@ struct ReloadOutcome {
   std::string error;                       ///< why the last reload failed; empty if it succeeded
   std::vector<std::string> needs_restart;  ///< changed settings that apply only after a restart
   std::string skipped{};  ///< the edits of definitions that have not taken effect, one a line
+  std::vector<std::string> listeners{};  ///< see config::ListenerChange::text()
 
   Answer answer() const {
     if (!error.empty()) return Refused{"the old configuration is kept: " + error};
     std::string text = "reloaded";
+    for (const std::string& line : listeners) text += "; " + line;
     for (const std::string& key : needs_restart) text += "; needs a restart: " + key;
     return skipped.empty() ? Answer(Done{text}) : Refused{text + ", except for:" + skipped};
   }

@@ -68,7 +68,8 @@ void Client::choose_listener(Words& words) {
   peer_ = MqttClientEnd::peer();
   peer_.address = words.option("--from").value_or(peer_.address);
   peer_.loopback = peer_.address.starts_with("127.") || peer_.address == "::1";
-  const auto& all = node_.view().options().listeners;
+  file_ = node_.view().rules()->file;
+  const auto& all = file_->options.listeners;
   const auto port = words.number<std::uint16_t>("--port");
   const auto listener =
       std::ranges::find_if(all, [&](auto& one) { return !port || one.port == *port; });

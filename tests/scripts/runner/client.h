@@ -56,6 +56,7 @@ class Client final : private sim::MqttClientEnd {
 
   const std::string name_;
   sim::MqttNode& node_;
+  setup::FileRef file_;  // has the listener of peer_
   broker::Peer peer_;
   std::optional<std::string> certificate_;
   std::optional<broker::ClientCertificate> dates_;

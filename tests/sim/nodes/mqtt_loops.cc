@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "config/base/assert.h"
+#include "config/listener_changes.h"
 #include "mqtt/broker/definitions/file_edits.h"
 #include "mqtt/broker/queues/queue_calls.h"
 #include "mqtt/broker/room/storage_accounts.h"
@@ -286,11 +287,18 @@ std::uint64_t MqttNode::connect(std::uint16_t loop, MqttClientEnd& client) {
   const auto input_of = [this, &of](const std::function<void(broker::Broker&)>& what) {
     awake([this, &of, what] { input(of, what); });
   };
+  const auto why_closed = [this](const config::Listener& listener) {
+    for (const auto& one : config::listener_changes({listener}, file_->options.listeners)) {
+      if (one.why_closed != nullptr) return one.why_closed;
+    }
+    return static_cast<const char*>(nullptr);
+  };
   sockets_[id] = std::make_unique<Socket>(
       Socket::Around{.scheduler = scheduler_,
                      .number = id,
                      .input = input_of,
                      .gone = [this, id] { after(0, [this, id] { sockets_.erase(id); }); },
+                     .why_closed = why_closed,
                      .delay = options_.network_delay,
                      .buffer = options_.socket_bytes},
       *of.broker, client, random_.fork());

@@ -27,6 +27,8 @@ class MqttSocket final : public broker::ClientTransport {
     /// Called when the broker has released the connection. The socket may be freed later, but not
     /// from within this call.
     std::function<void()> gone;
+    /// Stands in for actors::net::Listener::why_untrusted().
+    std::function<const char*(const config::Listener&)> why_closed;
     Micros delay;
     std::size_t buffer;
   };
@@ -49,6 +51,10 @@ class MqttSocket final : public broker::ClientTransport {
   std::size_t segment_bytes() const override { return 536; }
   void introduce(broker::Peer&, std::optional<std::string>& user) override { user = user_; }
   std::optional<broker::ClientCertificate> certificate() const override { return certificate_; }
+  const char* why_untrusted() override {
+    const config::Listener* listener = connection_.peer().listener;
+    return listener == nullptr ? nullptr : around_.why_closed(*listener);
+  }
   bool has_ended() const override { return closed_ && sent_.empty(); }
   void end_output() override { close_to_client(); }
   void end() override;

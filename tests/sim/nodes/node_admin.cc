@@ -202,7 +202,7 @@ void MqttNode::Admin::run(admin::Executor by, const admin::OperatorCommand& want
     case admin::Executor::hasher:
       if (const auto* test = command.get_if<admin::TestLogin>())
         return reply(admin::try_login(*test, *node_.users_->with(node_.records_),
-                                      node_.options_.config.listeners, view_.now_ms(),
+                                      node_.file_->options.listeners, view_.now_ms(),
                                       node_.ask_database));
       [[fallthrough]];
     case admin::Executor::charts:

@@ -1,6 +1,7 @@
 // The files, rules and logins of a simulated node that has an Admin. Stands in for
 // actors/node/rules_in_force.cc and actors/broker/authenticator.cc.
 #include "config/changes.h"
+#include "config/listener_changes.h"
 #include "kv/timing.h"
 #include "mqtt/broker/loop/login_options.h"
 #include "tests/sim/nodes/mqtt_node_parts.h"
@@ -73,6 +74,10 @@ void MqttNode::reload(const admin::Reply& reply) {
     return reply(reload_.answer());
   }
   reload_ = {{}, {}, config::waiting_for_restart(options_.config, files->options)};
+  for (const auto& one :
+       config::listener_changes(file_->options.listeners, files->options.listeners)) {
+    if (one.kind != config::ListenerChange::Kind::kept) reload_.listeners.push_back(one.text());
+  }
   take_files(std::move(*files));
   await_edits(scheduler_.now() + timing::kAwaitCommitsUs, reply);
 }

@@ -273,7 +273,7 @@ def test_an_unrestricted_listener_beside_an_acl_file():
             broker.refused(NOT_AUTHORIZED, None, client="away", **persistent)
             sends(free("writer"), "other", 0)
             equal(free("away", **persistent).next().topic, "other", "a queued message")
-            broker.reload('[[listener]]\nbind = "0.0.0.0"\nanonymous = "unrestricted"\n',
+            broker.reload('[[listener]]\nport = 0\nproxy = true\nanonymous = "unrestricted"\n',
                           "clients of other machines may do everything")
 
 

@@ -493,7 +493,8 @@ Answer LoopQueries::explain(const ExplainPermission& question) {
   constexpr std::array kDecisions = {"allowed", "denied", "unknown"};
   broker_.new_burst();
   const auth::Directory& users = broker_.authority().directory();
-  const auto who = auth::supposed_identity(users, node_.options().listeners, question.name,
+  const setup::RulesRef rules = node_.rules();
+  const auto who = auth::supposed_identity(users, rules->options->listeners, question.name,
                                            question.by, question.port);
   if (!who) return Refused{who.error().message};
   const std::string id =
