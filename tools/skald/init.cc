@@ -122,7 +122,8 @@ class InitFolder {
     for (const auto& [name, ignored] : changed_files_) {
       text += name + " has changed: " +
               (first.is_local() ? "" : "copy it over the one in /etc/skald, and ") +
-              (name.ends_with(".pem") ? "the node reloads it\n" : "restart the node\n");
+              (name.ends_with(".pem") || !founds_cluster_ ? "the node reloads it\n"
+                                                          : "restart the node\n");
     }
     if (!new_files_.empty()) text += first.is_local() ? "Start the nodes:\n" : kInitMachinesText;
     for (const Node& node : nodes_) {
@@ -291,6 +292,7 @@ class InitFolder {
       Words seeds;
       for (const Node& seed : nodes_) seeds.push_back(seed.seed());
       node.add_cluster(env_, seeds);
+      founds_cluster_ |= !node.is_new();
     }
     const auto after = options_in(node);
     if (!after) return after.error();
@@ -345,6 +347,7 @@ class InitFolder {
   Issuer cluster_, clients_;
   std::vector<Node> nodes_;                                       // the old ones first
   std::map<std::string, std::string> new_files_, changed_files_;  // by their path below root_
+  bool founds_cluster_ = false;  // an old node has got a [cluster], which needs a restart
   std::string notes_;
 };
 
