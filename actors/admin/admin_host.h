@@ -33,6 +33,7 @@ class AdminHost final : public admin::Host {
             node_.expiry_warnings(),
             node_.bridges.troubles()};
   }
+  std::set<NodeId> members() const override { return node_.author().members; }
   std::uint64_t revision_in_force() const override { return node_.revision_in_force; }
   admin::Answer part_of_process(const admin::Question& question) override {
     return parts_.query(question);

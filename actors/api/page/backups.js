@@ -6,9 +6,9 @@ import {count, duration, nodeName, size, time} from "./words.js";
 
 const kColours = {ok: "good", running: "good", due: "warn", failed: "bad"};
 
-export function backupsSection({backups}, status) {
+export function backupsSection({backups, scope}, status) {
   const last = (one) => (one.last_ms ? `${time(one.last_ms)}, ${duration((Date.now() - one.last_ms) / 1000)} ago` : "never");
-  return el("section", el("h2", "Backups"), !backups.length ? empty(["No node makes backups by schedule. ", docsLink("backups")]) : table([
+  return el("section", el("h2", "Backups"), !backups.length ? empty([`No node ${scope.silent.length ? "that has answered " : ""}makes backups by schedule. `, docsLink("backups")]) : table([
     ["Node", (one) => nodeName(status, one.node)],
     ["State", (one) => el(`span.state.${kColours[one.state] ?? "warn"}`, one.state)],
     ["Last success", last], ["Size", (one) => size(one.bytes), "number"], ["Kept", (one) => count(one.kept), "number"],

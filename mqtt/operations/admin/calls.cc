@@ -63,12 +63,16 @@ void Calls::wake() {
   for (const Reply& reply : std::exchange(paused_, {})) reply(Done{});
 }
 
-void Calls::gather(const Question& question, Reply reply, Reach reach) {
+void Calls::gather(const Question& question, Reply reply, Reach reach, std::set<NodeId> members) {
   const Handler& handler = descriptor_of(question).handler;
   std::set<NodeId> nodes;
   // The own part comes after those of the executors.
   std::size_t parts = executors_of(question).size() + ((handler.actors & Handler::own) != 0);
-  if (handler.nodes == Handler::all && reach == Reach::cluster) nodes = connected_;
+  if (handler.nodes == Handler::all && reach == Reach::cluster) {
+    nodes = connected_;
+    if (handler.actors & (Handler::own | Handler::loops)) nodes.merge(members);
+    nodes.erase(node_.id());
+  }
   if (const NodeId named = parameter_of(question, "node", NodeId{}); named && named != node_.id()) {
     if (!connected_.contains(named))
       return reply(Refused{"this node is not connected to that one"});

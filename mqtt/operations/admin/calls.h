@@ -45,7 +45,9 @@ class Calls {
   /// Replies at the next wake().
   void pause(Reply reply);
   void wake();
-  void gather(const Question& question, Reply reply, Reach reach = Reach::cluster);
+  /// Those of `members` that are down count as silent, unless ranges have all of the answer.
+  void gather(const Question& question, Reply reply, Reach reach = Reach::cluster,
+              std::set<NodeId> members = {});
   /// The loops and stores that answer the question.
   std::vector<Executor> executors_of(const Question& question) const;
 

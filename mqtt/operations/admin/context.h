@@ -9,6 +9,7 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -52,6 +53,8 @@ struct Context {
   std::optional<Executor::Kind> thread{};
   /// The changes that the command has made, also if it fails later. They go to the journal.
   std::optional<std::vector<Difference>> effects{};
+  /// See Calls::gather(). Empty for a step, which must go on without the nodes that are down.
+  std::set<NodeId> members{};
 
   /// Then somebody reads the plan, so it is worth counting what the command would touch.
   bool is_dry_run() const { return command.consent.dry_run; }

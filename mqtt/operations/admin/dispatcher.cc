@@ -111,6 +111,7 @@ Async<> Dispatcher::serve(Context context, bool plans, Reply reply) {
 
 Async<Answer> Dispatcher::answer(Context& context, bool plans) {
   co_await check(context);
+  context.members = host_.members();
   const Descriptor& descriptor = descriptor_of(context.command);
   if (plans && descriptor.planned_by == PlannedBy::planning) {
     Differences plan = co_await make_plan(context);
@@ -133,8 +134,9 @@ Async<Answer> execute(Context& context) {
     case Handler::set_up:
       co_return co_await run_set_up(context);
     case Handler::parts:
-      co_return co_await answer_from(
-          [&](Reply reply) { calls.gather(question, std::move(reply), context.reach); });
+      co_return co_await answer_from([&](Reply reply) {
+        calls.gather(question, std::move(reply), context.reach, context.members);
+      });
     case Handler::first_loop:
       co_return co_await context.call(kFirstLoop, question);
     case Handler::cluster:

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -32,6 +33,8 @@ class Host {
   virtual journal::Buffer& journal() = 0;
   virtual client::Streams& streams() = 0;
   virtual ProcessStatus status() const = 0;
+  /// The core nodes of the cluster, also those that are down.
+  virtual std::set<NodeId> members() const = 0;
   /// The revision of the records whose definitions this node obeys.
   virtual std::uint64_t revision_in_force() const = 0;
   /// The part of an answer that is about threads, sockets, files or the log.

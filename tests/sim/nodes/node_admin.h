@@ -36,6 +36,7 @@ class MqttNode::Admin final : private admin::Host, private client::Streams {
   journal::Buffer& journal() override;
   client::Streams& streams() override { return *this; }
   admin::ProcessStatus status() const override;
+  std::set<NodeId> members() const override { return node_.members(); }
   std::uint64_t revision_in_force() const override { return node_.rules_.revision(); }
   admin::Answer part_of_process(const admin::Question& question) override;
   std::uint64_t begin_scrub() override { return node_.health_.ask_now(view_.now_ms()); }

@@ -48,7 +48,7 @@ struct ListBackups {
   }
   static std::string view(const Backups& answer, const ClusterStatus& status) {
     if (answer.backups.empty()) {
-      return "No node makes backups by schedule; see [backup] directory.\n" +
+      return absence("No node makes backups by schedule; see [backup] directory.\n", answer.scope) +
              below(answer.scope, status, false);
     }
     Rows rows = {{"NODE", "STATE", "LAST SUCCESS (UTC)", "SIZE", "KEPT", "NEXT (UTC)", "FILE"}};

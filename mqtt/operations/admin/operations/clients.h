@@ -231,8 +231,9 @@ struct ShowClient {
   }
   static std::string view(const ClientDetail& answer, const ClusterStatus& status) {
     if (answer.client.empty()) {
-      return (answer.story.empty() ? "There is no such client.\n"
-                                   : "The client is not connected, and has no session.\n") +
+      return absence(answer.story.empty() ? "There is no such client.\n"
+                                          : "The client is not connected, and has no session.\n",
+                     answer.scope) +
              story_text(answer.story, status) + below_sessions(answer.scope, status, false);
     }
     const ClientInfo& one = answer.client.front();
@@ -308,8 +309,10 @@ struct ShowQueue {
     whole.more |= join(whole.messages, part.messages, &QueuedMessage::seq, rows_of(limit));
   }
   static std::string view(const Queue& answer, const ClusterStatus& status) {
-    if (!answer.found)
-      return "There is no such client.\n" + below_sessions(answer.scope, status, false);
+    if (!answer.found) {
+      return absence("There is no such client.\n", answer.scope) +
+             below_sessions(answer.scope, status, false);
+    }
     return messages_table(answer.messages) + below(answer.scope, status, answer.more);
   }
 };

@@ -59,7 +59,9 @@ void Gatherings::heard(std::uint64_t number, std::size_t actor, Part part) {
 void Gatherings::heard(std::uint64_t number, NodeId node, Answer part) {
   const auto found = open_.find(number);
   if (found == open_.end() || found->second.nodes.erase(node) == 0) return;
-  if (part.is<Refused>()) found->second.silent.push_back(node);
+  // Without a merge, a refusal only says that the node is not responsible.
+  if (part.is<Refused>() && descriptor_of(found->second.question).merge != nullptr)
+    found->second.silent.push_back(node);
   merge(found->second.answer, std::move(part), found->second.question);
   maybe_finish(found);
 }
@@ -98,6 +100,9 @@ void Gatherings::finish(Open::iterator one) {
   silent.insert(silent.end(), gathering.nodes.begin(), gathering.nodes.end());
   if (!gathering.actors.empty()) silent.push_back(self_);
   const Descriptor& descriptor = descriptor_of(gathering.question);
+  auto* const refused = gathering.answer.get_if<Refused>();
+  if (refused != nullptr && !silent.empty() && descriptor.handler.nodes == Handler::all)
+    refused->reason += "; but a node has not answered (see `nodes`)";
   if (descriptor.set_scope && gathering.answer.type() == descriptor.answer.type())
     descriptor.set_scope(gathering.answer, {self_, std::move(silent)});
   if (descriptor.finish && !gathering.is_part)

@@ -131,7 +131,8 @@ struct ListSinks {
     }
   }
   static std::string view(const Sinks& answer, const ClusterStatus& status) {
-    if (answer.sinks.empty()) return "There is no sink.\n" + below(answer.scope, status, false);
+    if (answer.sinks.empty())
+      return absence("There is no sink.\n", answer.scope) + below(answer.scope, status, false);
     Rows rows = {{"SINK", "TYPE", "NODE", "STATE", "LAG", "OLDEST", "DELIVERED", "DEAD", "NO ROW"}};
     std::string notes;
     for (const SinkInfo& one : answer.sinks) {

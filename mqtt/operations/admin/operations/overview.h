@@ -71,10 +71,11 @@ struct NodeStats {
   std::uint64_t http_displaced = 0;        ///< HTTP connections closed to make room for newer ones
   std::uint64_t api_waiting = 0;           ///< API requests that wait for their turn
   std::uint64_t api_busy = 0;              ///< API requests that have waited in vain
+  std::uint64_t started_ms = 0;            ///< the start of its process, in ms since 1970
   SKALD_RECORD(node, measured_ms, uptime_s, clients, sessions, queued, in_queues, retained,
                received, sent, dropped, received_bytes, sent_bytes, cpu_ms, memory_bytes,
                failed_logins, denied_publishes, denied_subscriptions, http_connections,
-               http_requests, http_displaced, api_waiting, api_busy)
+               http_requests, http_displaced, api_waiting, api_busy, started_ms)
 };
 
 struct Stats {
@@ -143,7 +144,8 @@ struct ListWaits {
   }
   static std::string view(const Waits& answer, const ClusterStatus& status) {
     if (answer.waits.empty()) {
-      return "Nothing waits for longer than a second.\n" + below(answer.scope, status, false);
+      return absence("Nothing waits for longer than a second.\n", answer.scope) +
+             below(answer.scope, status, false);
     }
     Rows rows = {{"NODE", "WHAT", "NAME", "SINCE", "REASON"}};
     for (const WaitInfo& one : answer.waits) {

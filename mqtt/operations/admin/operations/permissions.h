@@ -57,7 +57,8 @@ struct ListDenials {
     whole.more |= join(whole.denials, part.denials, &DenialInfo::ago_ms, rows_of(limit));
   }
   static std::string view(const Denials& answer, const ClusterStatus& status) {
-    if (answer.denials.empty()) return "Nothing was denied.\n" + below(answer.scope, status, false);
+    if (answer.denials.empty())
+      return absence("Nothing was denied.\n", answer.scope) + below(answer.scope, status, false);
     Rows rows = {{"AGO", "TIMES", "TENANT", "CLIENT", "USER", "ACTION", "TOPIC", "RULE"}};
     for (const DenialInfo& one : answer.denials) {
       rows.push_back({duration_text(one.ago_ms / 1000), std::to_string(one.count), one.tenant,

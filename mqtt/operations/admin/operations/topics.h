@@ -206,7 +206,8 @@ struct ShowRoute {
   }
   static std::string view(const Route& answer, const ClusterStatus& status) {
     if (answer.receivers.empty()) {
-      return "Nobody has subscribed to this topic.\n" + below(answer.scope, status, false);
+      return absence("Nobody has subscribed to this topic.\n", answer.scope) +
+             below(answer.scope, status, false);
     }
     Rows rows = {{"CLIENT", "FILTER", "GROUP", "QOS", "GETS IT", "NODE"}};
     bool has_groups = false;

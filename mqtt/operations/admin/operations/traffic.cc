@@ -129,7 +129,7 @@ void ShowBusiest::finish(Busiest& whole) const {
 
 std::string ShowBusiest::view(const Busiest& answer, const ClusterStatus& status) {
   std::string text = answer.clients.empty()
-                         ? "Nothing was published in that time.\n"
+                         ? absence("Nothing was published in that time.\n", answer.scope)
                          : busiest_table("CLIENT", answer.clients, answer) + "\n" +
                                busiest_table("TOPIC", answer.topics, answer);
   if (!answer.reconnects.empty()) {
@@ -158,8 +158,10 @@ void ListTopics::merge(RecentTopics& whole, RecentTopics& part) const {
 void ListTopics::finish(RecentTopics& whole) const { whole.more |= cut_rows(whole.topics, limit); }
 
 std::string ListTopics::view(const RecentTopics& answer, const ClusterStatus& status) {
-  if (answer.topics.empty())
-    return "No such topic was seen in that time.\n" + below(answer.scope, status, false);
+  if (answer.topics.empty()) {
+    return absence("No such topic was seen in that time.\n", answer.scope) +
+           below(answer.scope, status, false);
+  }
   Rows rows = {{"TOPIC", "MESSAGES", "BYTES", "LAST SEEN (UTC)"}};
   for (const TrafficInfo& one : answer.topics) {
     rows.push_back({config::escaped(one.name), hourly_text(one.messages_per_hour),
@@ -201,7 +203,9 @@ std::string ListLatest::view(const Latest& answer, const ClusterStatus& status) 
                     time_text(one.received_ms),
                     payload_text(payload.substr(0, kPayloadShown), one.bytes)});
   }
-  return (answer.messages.empty() ? "No such message was seen within an hour.\n" : table(rows)) +
+  return (answer.messages.empty()
+              ? absence("No such message was seen within an hour.\n", answer.scope)
+              : table(rows)) +
          (answer.more ? "There are more: give a narrower filter, or see --limit.\n" : "") +
          below(answer.scope, status, false);
 }

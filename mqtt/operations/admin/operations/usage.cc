@@ -86,7 +86,9 @@ std::string ShowUsage::view(const RoomUsage& answer, const ClusterStatus& status
   for (const Rows* rows : {&budgets, &tenants, &holders}) {
     if (rows->size() > 1) text.append(text.empty() ? "" : "\n").append(table(*rows));
   }
-  if (text.empty()) text = "Nothing is held by a tenant of this name; `tenants` lists them.\n";
+  if (text.empty())
+    text =
+        absence("Nothing is held by a tenant of this name; `tenants` lists them.\n", answer.scope);
   return text + below_sessions(answer.scope, status, false);
 }
 

@@ -124,6 +124,10 @@ std::string below(const Scope& scope, const ClusterStatus& status, bool more) {
   return text;
 }
 
+std::string absence(const char* claim, const Scope& scope) {
+  return scope.silent.empty() ? claim : "The nodes that have answered know of none.\n";
+}
+
 Result<NodeId> find_node(const ClusterStatus& status, std::string_view word) {
   std::vector<NodeId> found;
   std::string all;

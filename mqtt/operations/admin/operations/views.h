@@ -27,6 +27,8 @@ std::string or_dash(const std::string& text);
 std::string table(const Rows& rows);
 /// Returns a table's footer, which tells the operator if rows are missing.
 std::string below(const Scope& scope, const ClusterStatus& status, bool more);
+/// Returns `claim`, which says that there is nothing, only if all nodes have answered.
+std::string absence(const char* claim, const Scope& scope);
 /// Like below(), but also warns that sessions are missing if an inbox range has no leader.
 std::string below_sessions(const Scope& scope, const ClusterStatus& status, bool more);
 std::string messages_table(const std::vector<QueuedMessage>& messages);
