@@ -196,7 +196,7 @@ class Loader {
       // A SKALD_ variable without "__" is only a warning, not an error: Kubernetes gives each
       // container SKALD_PORT, SKALD_SERVICE_HOST and more when a Service is called "skald".
       constexpr std::string_view kOfCommands[] = {"SKALD_CONFIG", "SKALD_URL", "SKALD_TOKEN",
-                                                  "SKALD_CA_FILE"};
+                                                  "SKALD_CA_FILE", "SKALD_SUPERVISED"};
       if (std::ranges::count(kOfCommands, std::string_view(name)) == 0) ignored_.push_back(name);
       return;
     }

@@ -1,12 +1,17 @@
 #include "actors/admin/process_parts.h"
 
+#include <sysexits.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <array>
+#include <csignal>
 #include <utility>
 
 #include "actors/loop/actor_stats.h"
 #include "actors/process/fail_points.h"
 #include "actors/process/logging.h"
+#include "actors/process/service_manager.h"
 #include "mqtt/operations/admin/operations/catalog.h"
 
 namespace skald::actors {
@@ -108,6 +113,16 @@ admin::Answer ProcessParts::part(const admin::SetLogLevel& command) {
   set_log_level(static_cast<config::LogLevel>(level - kLevels.begin()));
   const char* const until = " and above, until the next reload of its configuration";
   return admin::Done{"this node logs " + command.level + until};
+}
+
+admin::Answer ProcessParts::part(const admin::RestartNode& command) {
+  if (!ServiceManager::restarts)
+    return admin::Refused{"no service manager would start it again (SKALD_SUPERVISED is not 1)"};
+  if (!node_.reloads.outcome().error.empty())
+    return admin::Refused{"its last reload has failed, so it might not start; see `problems`"};
+  // A second signal would cut the stop short.
+  if (command.now && ServiceManager::exit_code.exchange(EX_TEMPFAIL) == 0) kill(getpid(), SIGTERM);
+  return admin::Done{};
 }
 
 admin::Answer ProcessParts::part(const admin::SetFailPoints& command) {

@@ -39,6 +39,7 @@ class ProcessParts {
   admin::Answer part(const admin::ForgetClients& erasure);
   admin::Answer part(const admin::ListBackups&);
   admin::Answer part(const admin::SetLogLevel& command);
+  admin::Answer part(const admin::RestartNode& command);
   admin::Answer part(const admin::SetFailPoints& command);
 
   NodeState& node_;

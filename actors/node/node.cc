@@ -772,7 +772,7 @@ int run_node(const config::Loaded& config, const Reload& reload, WatchedFiles& f
     Clock::set_time_scale(newer->options.cluster.time_scale);
   }
   log_info("stopped");
-  return ended(0);
+  return ended(ServiceManager::exit_code);
 }
 
 }  // namespace skald::actors

@@ -4,6 +4,7 @@
 // the same whether it is started by hand or as a service.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -19,6 +20,11 @@ struct Supervision {
 
 class ServiceManager {
  public:
+  /// It starts the node again after the exit code 75. Set before any thread exists.
+  static inline bool restarts = false;
+  /// The exit code after an orderly stop. Any thread may set it.
+  static inline std::atomic<int> exit_code = 0;
+
   explicit ServiceManager(const Supervision& supervision);
   ~ServiceManager();
   ServiceManager(const ServiceManager&) = delete;

@@ -158,6 +158,9 @@ Answer own_part(const Question& question, Reach reach, const Node& node, Host& h
   with_operation(question, [&](const auto& one) {
     if constexpr (requires { part(node, one); }) known = part(node, one);
   });
+  if (auto* stats = known ? known->get_if<Stats>() : nullptr) {
+    for (NodeStats& one : stats->nodes) one.started_ms = host.problems().started_ms();
+  }
   if (known) return std::move(*known);
   Answer found = host.part_of_process(question);
   if (auto* bridges = found.get_if<Bridges>()) mark_paused(*bridges, node);

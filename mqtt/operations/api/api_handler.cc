@@ -184,17 +184,19 @@ Response ctl_response_of(admin::Answer answer) {
   return error_response(409, "too_large", "the answer is too large; ask for fewer rows by --limit");
 }
 
-/// `skald ctl` may also copy ranges for a backup. They hold all payloads, password hashes and
-/// stored secrets, so that needs the highest role, and is forbidden to tenants.
+/// `skald ctl` may also restart nodes, and copy ranges with all their payloads, password hashes and
+/// stored secrets. That needs the highest role, and is forbidden to tenants.
 const admin::Descriptor* operation_of(const Request& request) {
-  static const admin::Descriptor kCopy = [] {
-    admin::Descriptor copy = admin::descriptor_of(admin::CopyRange{});
-    copy.role = config::Role::operate;
-    return copy;
+  static const std::vector<admin::Descriptor> kOfCtl = [] {
+    std::vector<admin::Descriptor> all = admin::descriptors();
+    for (admin::Descriptor& one : all) {
+      if (is_step_of_ctl(one.name)) one.role = config::Role::operate;
+    }
+    return all;
   }();
-  const std::string name = request.path.substr(kRoot.size());
-  return request.content_type == kCtlType && name == kCopy.name ? &kCopy
-                                                                : admin::find_descriptor(name);
+  const admin::Descriptor* found = admin::find_descriptor(request.path.substr(kRoot.size()));
+  if (found == nullptr || request.content_type != kCtlType) return found;
+  return &kOfCtl[found - admin::descriptors().data()];
 }
 
 }  // namespace

@@ -25,6 +25,10 @@ inline constexpr std::string_view kRoot = "/api/";
 /// The content type of `skald ctl --url`. Its requests are POSTs whose body is a query string, so
 /// values may be long and binary. Their answers are encoded as on the admin socket.
 inline constexpr std::string_view kCtlType = "application/vnd.skald.ctl";
+/// True for the operations without a role that only such requests may use.
+inline bool is_step_of_ctl(std::string_view name) {
+  return name == "copy_range" || name == "restart_node";
+}
 /// The answer to such a request for kRoot itself, if the token may not read the cluster's status.
 inline constexpr std::string_view kNoStatus = "no status";
 

@@ -72,6 +72,7 @@ class Watch {
     }
   }
 
+  std::uint64_t started_ms() const { return started_ms_; }
   /// By Problem::rank().
   const std::vector<Problem>& problems() const { return problems_; }
   /// The number of problems that other nodes have left out of their reports.

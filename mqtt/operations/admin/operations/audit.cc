@@ -24,6 +24,8 @@ static std::optional<journal::Kind> kind_of(const Question& question) {
     return journal::Kind::read;
   if (const auto* level = question.get_if<RaiseLevel>(); level != nullptr && level->to == 0)
     return std::nullopt;
+  if (const auto* restart = question.get_if<RestartNode>(); restart != nullptr && restart->now)
+    return journal::Kind::command;
   // The last three are too dangerous for the API, so they have no role.
   if (descriptor.is_command() || question.is<RecoverRange>() || question.is<SkipEntry>() ||
       question.is<SetFailPoints>())

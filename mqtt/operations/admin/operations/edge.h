@@ -17,19 +17,33 @@ inline constexpr const char* kNotForEdge =
 /// to no other.
 inline Status check_concerns_edge(Question question, NodeId self) {
   // A new operation is refused until it is listed here.
-  constexpr std::string_view kOwn[] = {"status",    "health",
-                                       "problems",  "explain",
-                                       "stats",     "waits",
-                                       "listeners", "versions",
-                                       "reload",    "log",
-                                       "may-stop",  "drain",
-                                       "remove",    "clients",
-                                       "client",    "disconnect",
-                                       "kick",      "denials",
-                                       "may",       "busiest",
-                                       "topics",    "usage",
-                                       "actors",    "sessions",
-                                       "fail",      OpenConsole::kInfo.name};
+  constexpr std::string_view kOwn[] = {"status",
+                                       "health",
+                                       "problems",
+                                       "explain",
+                                       "stats",
+                                       "waits",
+                                       "listeners",
+                                       "versions",
+                                       "reload",
+                                       "log",
+                                       "may-stop",
+                                       "drain",
+                                       "remove",
+                                       "clients",
+                                       "client",
+                                       "disconnect",
+                                       "kick",
+                                       "denials",
+                                       "may",
+                                       "busiest",
+                                       "topics",
+                                       "usage",
+                                       "actors",
+                                       "sessions",
+                                       "fail",
+                                       OpenConsole::kInfo.name,
+                                       RestartNode::kInfo.name};
   const Descriptor& descriptor = descriptor_of(question);
   const auto is_other_node = [self](const Parameter& one) {
     auto* const* node = std::get_if<NodeId*>(&one.value);

@@ -161,8 +161,20 @@ struct MoveClients {
   }
 };
 
+/// A step of `skald ctl restart`: `node` exits. Refused unless its service manager would start it
+/// again.
+struct RestartNode {
+  static constexpr OperationInfo kInfo{.name = "restart_node",
+                                       .handler = {Handler::parts, Handler::own, Handler::named}};
+
+  NodeId node;
+  bool now = false;  ///< false only checks
+
+  Parameters parameters() { return {{"node", &node}, {"now", &now}}; }
+};
+
 inline constexpr Task<ReloadFiles, SetLogLevel, MayStop, DrainNode, RemoveNode, RaiseLevel,
-                      MoveClients, ListBackups, Scrub, ConfirmSalvage>
+                      MoveClients, RestartNode, ListBackups, Scrub, ConfirmSalvage>
     kMaintenanceTask{"Maintenance"};
 
 }  // namespace skald::admin

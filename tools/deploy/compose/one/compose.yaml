@@ -7,6 +7,7 @@ services:
   skald:
     image: ${SKALD_IMAGE:-localhost/skald}
     restart: unless-stopped
+    environment: {SKALD_SUPERVISED: "1"}
     ports: ["1883:1883"]
     volumes:
       - data:/var/lib/skald

@@ -43,17 +43,17 @@ services:
 
   node1:
     <<: *node
-    environment: {SKALD_NODE__NAME: node1}
+    environment: {SKALD_NODE__NAME: node1, SKALD_SUPERVISED: "1"}
     volumes: ["data1:/var/lib/skald", "backups:/var/backups/skald",
               "./config:/etc/skald:ro,z", "certificates:/certificates:ro"]
   node2:
     <<: *node
-    environment: {SKALD_NODE__NAME: node2}
+    environment: {SKALD_NODE__NAME: node2, SKALD_SUPERVISED: "1"}
     volumes: ["data2:/var/lib/skald", "backups:/var/backups/skald",
               "./config:/etc/skald:ro,z", "certificates:/certificates:ro"]
   node3:
     <<: *node
-    environment: {SKALD_NODE__NAME: node3}
+    environment: {SKALD_NODE__NAME: node3, SKALD_SUPERVISED: "1"}
     volumes: ["data3:/var/lib/skald", "backups:/var/backups/skald",
               "./config:/etc/skald:ro,z", "certificates:/certificates:ro"]
 

@@ -72,6 +72,7 @@ spec:
           exec skald node --config /etc/skald/skald.toml "$@"
       env:
         - {name: SKALD_NODE__NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+        - {name: SKALD_SUPERVISED, value: "1"}
         - name: SKALD_NODE__ZONE
           valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}
         {{- if .isEdge }}
