@@ -4,8 +4,8 @@
 #include <cstdio>
 
 #include "config/keys.h"
-#include "mqtt/operations/admin/operations/json.h"
 #include "mqtt/state/stream/start.h"
+#include "tools/skald/complaints.h"
 #include "tools/skald/interrupts.h"
 #include "tools/skald/progress_bar.h"
 #include "tools/skald/set_up.h"
@@ -31,7 +31,7 @@ class BackfillProgress {
       saved_ms_ = now_ms;
       saved_ = so_far.next;
       bar_.end();
-      std::fprintf(stderr, "%s\n", how_to_continue(so_far).c_str());
+      complain(how_to_continue(so_far));
     }
     std::string words = std::to_string(so_far.messages) + " messages";
     if (!so_far.waits_for.empty()) {
@@ -81,10 +81,7 @@ int run_backfill(const admin::BackfillSink& command, Invocation call) {
   if (!first) return call.fail(first.error().message);
   admin::Backfilled all = std::move(*first);
   const Status done = add_other_pages(command, all, began_ms, call);
-  const std::string text =
-      call.json ? admin::json_of(admin::Answer(all)) : admin::BackfillSink::view(all, call.status);
-  std::fputs(config::escaped_lines(text).c_str(), stdout);
-  std::fflush(stdout);
+  call.print_answer(command, all);
   if (done) return 0;
   return call.fail(done.error().message + (all.dry_run ? "" : "\n" + how_to_continue(all)));
 }

@@ -1,5 +1,6 @@
 #include "tools/skald/backup.h"
 
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <csignal>
@@ -12,6 +13,8 @@
 #include "mqtt/operations/admin/operations/json.h"
 #include "mqtt/operations/admin/operations/units.h"
 #include "mqtt/operations/restore/restore.h"
+#include "tools/skald/complaints.h"
+#include "tools/skald/operator.h"
 
 namespace skald::tools {
 
@@ -25,25 +28,16 @@ Status write_to_output(std::string_view bytes) {
   return failed < 0 ? Status(store::io_error("standard output", "write", failed)) : Status();
 }
 
-int report_failure(const Error& error) {
-  std::fprintf(stderr, "skald ctl: %s\n", config::escaped_lines(error.message).c_str());
-  return 1;
-}
+int report_failure(const Error& error) { return conclude(error, "skald ctl: "); }
 
 }  // namespace
 
 int back_up(const std::string& file, std::uint64_t megabytes, bool json, const AskFunction& ask) {
-  if (file.empty()) {
-    std::fputs("skald ctl: the name of the file is empty\n", stderr);
-    return 1;
-  }
+  if (file.empty()) return report_failure({"the name of the file is empty"});
   const bool is_piped = file == "-";
   if (is_piped && isatty(STDOUT_FILENO) == 1) {
-    std::fputs(
-        "skald ctl: a terminal would damage the backup; redirect the output, and run `exec` "
-        "without -t\n",
-        stderr);
-    return 1;
+    return report_failure(
+        {"a terminal would damage the backup; redirect the output, and run `exec` without -t"});
   }
   for (const int signal : {SIGINT, SIGTERM, SIGHUP}) {
     if (!is_piped) std::signal(signal, [](int) { interrupted = 1; });
@@ -58,14 +52,10 @@ int back_up(const std::string& file, std::uint64_t megabytes, bool json, const A
   if (!made) return report_failure(made.error());
   if (const Status done = is_piped ? Status() : target.finish(); !done)
     return report_failure(done.error());
-  const auto ranges = static_cast<unsigned long long>(made->ranges);
-  const auto bytes = static_cast<unsigned long long>(made->bytes);
-  std::FILE* const out = is_piped ? stderr : stdout;
-  if (json) {
-    std::fprintf(out, "{\"ranges\": %llu, \"bytes\": %llu}\n", ranges, bytes);
-  } else {
-    std::fprintf(out, "%s: %llu ranges, %llu bytes\n", file.c_str(), ranges, bytes);
-  }
+  const std::string text =
+      json ? fmt::format("{{\"ranges\": {}, \"bytes\": {}}}\n", made->ranges, made->bytes)
+           : fmt::format("{}: {} ranges, {} bytes\n", file, made->ranges, made->bytes);
+  std::fputs(text.c_str(), is_piped ? stderr : stdout);
   return 0;
 }
 
@@ -77,8 +67,7 @@ int verify(const std::string& file, bool json) {
                             " sessions, " + std::to_string(found->retained) +
                             " retained messages, level " + std::to_string(found->level) +
                             ", last changed " + admin::time_text(found->changed_ms) + " UTC\n";
-  std::fputs((json ? admin::json_of(admin::Answer(*found)) : words).c_str(), stdout);
-  return 0;
+  return print(json ? admin::json_of(*found) : words);
 }
 
 }  // namespace skald::tools

@@ -13,6 +13,7 @@
 #include "config/file.h"
 #include "config/keys.h"
 #include "tools/skald/authority_folder.h"
+#include "tools/skald/complaints.h"
 
 namespace skald::tools {
 namespace {
@@ -267,8 +268,7 @@ int run_cert(const CertArguments& arguments) {
   CertCommand command(arguments);
   const Status done = command.run();
   command.report(done.ok());
-  if (!done) std::fprintf(stderr, "skald cert: %s\n", done.error().message.c_str());
-  return done ? 0 : 1;
+  return conclude(done, "skald cert: ");
 }
 
 }  // namespace skald::tools

@@ -23,6 +23,7 @@
 #include "mqtt/operations/admin/operations/tenants.h"
 #include "mqtt/operations/admin/operations/topics.h"
 #include "mqtt/operations/admin/operations/views.h"
+#include "tools/skald/complaints.h"
 #include "tools/skald/ctl.h"
 #include "tools/skald/empty_values.h"
 #include "tools/skald/habits.h"
@@ -89,10 +90,7 @@ class Top {
     const bool refreshes = isatty(STDOUT_FILENO) == 1 && isatty(STDIN_FILENO) == 1;
     for (;;) {
       Result<std::string> text = page();
-      if (!text) {
-        std::fprintf(stderr, "%s\n", text.error().message.c_str());
-        return 1;
-      }
+      if (!text) return complain(text.error().message);
       std::printf("%s%s", refreshes ? "\033[H\033[2J" : "", config::escaped_lines(*text).c_str());
       if (!refreshes) return 0;
       std::printf("\nPress Enter to stop.\n");
@@ -106,13 +104,13 @@ class Top {
 
  private:
   Result<std::string> page() {
-    const auto status = admin::expect<admin::ClusterStatus>(ask_(admin::ShowStatus{}));
+    const auto status = fetch(ask_, admin::ShowStatus{});
     if (!status) return status.error();
     std::string text = admin::status_text(*status) + "\n";
-    const auto actors = admin::expect<admin::Actors>(ask_(admin::ListActors{}));
+    const auto actors = fetch(ask_, admin::ListActors{});
     if (actors) text += busiest(*actors) + "\n";
     const admin::ListWaits question{kBusiest};
-    const auto waits = admin::expect<admin::Waits>(ask_(question));
+    const auto waits = fetch(ask_, question);
     if (!waits) return text + waits.error().message + "\n";
     return text + admin::descriptor_of(question).view(*waits, *status);
   }
@@ -220,7 +218,7 @@ std::vector<std::string> limit_words(const std::string& before, bool takes_limit
   std::istringstream all(before);
   std::string command, tenant;
   all >> command >> tenant;
-  const auto found = admin::expect<admin::Limits>(ask(admin::ListLimits{tenant}));
+  const auto found = fetch(ask, admin::ListLimits{tenant});
   if (!found || (!takes_limit && !tenant.empty())) return {};
   std::set<std::string> words;
   if (tenant.empty()) words.insert("default");
@@ -252,12 +250,12 @@ std::vector<std::string> next_words(const std::string& before, const std::string
   if (question.is<admin::SetLimit>()) return limit_words(before, true, ask);
   for (const admin::Parameter& parameter : descriptor->parameters(question)) {
     if (parameter.is_client) {
-      const auto found =
-          admin::expect<admin::Clients>(ask(admin::ListClients{{}, word, {}, {}, kCompletions}));
+      const auto found = fetch(ask, admin::ListClients{{}, word, {}, {}, kCompletions});
       if (!found) break;
-      for (const admin::ClientInfo& one : found->clients) words.push_back(one.name.id);
+      for (const admin::ClientInfo& one : found->clients)
+        words.push_back(before.contains("--tenant") ? one.name.id : admin::full_name(one.name));
     } else if (std::holds_alternative<NodeId*>(parameter.value) && !parameter.word.empty()) {
-      const auto status = admin::expect<admin::ClusterStatus>(ask(admin::ShowStatus{}));
+      const auto status = fetch(ask, admin::ShowStatus{});
       if (!status) break;
       for (const admin::NodeInfo& one : status->nodes) words.push_back(one.name);
     }
@@ -280,11 +278,8 @@ std::vector<std::string> completions(const std::string& before, const std::strin
 /// Reads and runs commands until `quit`, `exit` or the end of input, and returns the exit code.
 /// With `json`, all answers are printed as JSON.
 int run_lines(bool json, const AskFunction& ask) {
-  const auto status = admin::expect<admin::ClusterStatus>(ask(admin::ShowStatus{}));
-  if (!status) {
-    std::fprintf(stderr, "skald console: %s\n", status.error().message.c_str());
-    return 1;
-  }
+  const auto status = fetch(ask, admin::ShowStatus{});
+  if (!status) return complain("skald console: " + status.error().message);
   const char* const home = std::getenv("HOME");
   LineReader lines(home == nullptr ? "" : std::string(home) + "/.skald_history",
                    [&ask](const std::string& before, const std::string& word) {

@@ -3,7 +3,6 @@
 #include <cstdio>
 
 #include "config/base/units.h"
-#include "mqtt/operations/admin/operations/json.h"
 #include "mqtt/operations/admin/operations/overview.h"
 #include "tools/skald/set_up.h"
 
@@ -13,7 +12,7 @@ int wait_for_rewrites(const Invocation& call) {
   std::FILE* const out = call.json ? stderr : stdout;
   std::optional<std::uint64_t> order;
   for (unsigned polls = 1;; ++polls) {
-    const auto status = admin::expect<admin::ClusterStatus>(call.ask(admin::ShowStatus{}));
+    const auto status = fetch(call.ask, admin::ShowStatus{});
     if (!status) return call.fail(status.error().message + "; the nodes go on with their files");
     if (!order) order = status->rewrites;
     std::string working, away;
@@ -51,11 +50,7 @@ int wait_for_rewrites(const Invocation& call) {
 int erase_data(const admin::EraseData& command, bool waits, const Invocation& call) {
   const auto done = erase_after_asking(command, call);
   if (!done) return call.fail(done.error().message);
-  std::fputs((call.json ? admin::json_of(admin::Answer(*done))
-                        : admin::EraseData::view(*done, call.status))
-                 .c_str(),
-             stdout);
-  std::fflush(stdout);
+  call.print_answer(command, *done);
   std::FILE* const out = call.json ? stderr : stdout;
   int code = 0;
   if (done->rewrite_skipped) {

@@ -25,6 +25,7 @@
 #include "mqtt/access/auth/mosquitto_files.h"
 #include "mqtt/connectors/mosquitto/db_file.h"
 #include "tools/skald/certificate_chain.h"
+#include "tools/skald/complaints.h"
 #include "tools/skald/import_state.h"
 #include "tools/skald/import_users.h"
 #include "tools/skald/service_user.h"
@@ -139,9 +140,7 @@ Status check(const std::string& name, const old::Translation& made) {
   for (std::string& line : unreadable_for_service(loaded->options)) {
     warnings.push_back(std::move(line));
   }
-  for (const std::string& line : warnings) {
-    std::fprintf(stderr, "warning: %s\n", config::escaped(line).c_str());
-  }
+  for (const std::string& line : warnings) warn(line);
   return {};
 }
 
@@ -284,11 +283,6 @@ CLI::App* add_import_command(CLI::App& app, ImportArguments& arguments) {
   return command;
 }
 
-int run_import(const ImportArguments& arguments) {
-  const Status done = run(arguments);
-  if (done) return 0;
-  std::fprintf(stderr, "%s\n", config::escaped_lines(done.error().message).c_str());
-  return 1;
-}
+int run_import(const ImportArguments& arguments) { return conclude(run(arguments)); }
 
 }  // namespace skald::tools

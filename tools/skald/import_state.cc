@@ -338,7 +338,7 @@ class StateMover {
   Counts counts_;
 };
 
-void print(const Counts& counts, const Database& database, double seconds) {
+void print_counts(const Counts& counts, const Database& database, double seconds) {
   std::fprintf(stderr,
                "%zu retained messages, %zu sessions with %zu subscriptions and %zu queued messages "
                "were imported in %.1f s\n",
@@ -371,7 +371,7 @@ Status move_all(const Database& database, const config::Options& options) {
   StateMover mover(database, options, **users, *present);
   if (const Status moved = mover.run(); !moved) return moved;
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begun;
-  print(mover.counts(), database, took.count());
+  print_counts(mover.counts(), database, took.count());
   if (mover.counts().refused > 0) return Error{"not everything could be imported"};
   return {};
 }

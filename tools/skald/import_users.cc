@@ -9,6 +9,7 @@
 #include "mqtt/connectors/mosquitto/dynamic_security.h"
 #include "mqtt/operations/admin/operations/accounts.h"
 #include "mqtt/operations/admin/operations/overview.h"
+#include "tools/skald/complaints.h"
 #include "tools/skald/ctl.h"
 #include "tools/skald/set_up.h"
 
@@ -33,9 +34,7 @@ Result<std::string> read_user_lines(const std::string& file, const admin::Import
   if (const auto clear = std::ranges::count(read->users, std::string(), &auth::EmqxUser::hash)) {
     read->notes.push_back("clear passwords to hash, about 30 a second: " + std::to_string(clear));
   }
-  for (const std::string& note : read->notes) {
-    std::fprintf(stderr, "note: %s\n", config::escaped(note).c_str());
-  }
+  for (const std::string& note : read->notes) complain("note: " + config::escaped(note));
   std::string lines;
   std::size_t number = 1;
   for (auth::EmqxUser& user : read->users) {
@@ -90,11 +89,10 @@ Status import_users(std::string_view lines, admin::ImportUsers model, const AskF
                    " lines are imported."};
     }
     for (const std::string& name : answer->left_out) {
-      std::fprintf(stderr, "note: %s was deleted, and is left out; `user add` brings it back\n",
-                   config::escaped(name).c_str());
+      complain("note: " + config::escaped(name) +
+               " was deleted, and is left out; `user add` brings it back");
     }
-    for (const std::string& note : answer->notes)
-      std::fprintf(stderr, "note: %s\n", config::escaped_lines(note).c_str());
+    for (const std::string& note : answer->notes) complain("note: " + note);
     saved(*answer);
   }
   return {};
@@ -112,9 +110,7 @@ Status import_dynamic_security(std::string_view text, const std::string& data_di
     if (!done) return Error{"role " + config::escaped(name) + ": " + done.error().message};
   }
   if (Status done = import_users(file->users, {}, ask, [](const auto&) {}); !done) return done;
-  for (const std::string& line : file->warnings) {
-    std::fprintf(stderr, "warning: %s\n", config::escaped(line).c_str());
-  }
+  for (const std::string& line : file->warnings) warn(line);
   std::fprintf(stderr, "Imported: %td users, %zu roles\n", std::ranges::count(file->users, '\n'),
                file->roles.size());
   return {};

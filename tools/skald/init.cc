@@ -18,6 +18,7 @@
 #include "mqtt/operations/api/token_hash.h"
 #include "tools/skald/authority_folder.h"
 #include "tools/skald/certificates.h"
+#include "tools/skald/complaints.h"
 #include "tools/skald/files.h"
 #include "tools/skald/node_file.h"
 #include "tools/skald/token.h"
@@ -380,10 +381,7 @@ int run_init(const InitArguments& arguments) {
   InitFolder folder(arguments);
   Status done = folder.make();
   if (done) done = folder.write();
-  if (!done) {
-    std::fprintf(stderr, "skald init: %s\n", config::escaped_lines(done.error().message).c_str());
-    return 1;
-  }
+  if (!done) return complain("skald init: " + done.error().message);
   std::fputs(folder.next_steps().c_str(), stdout);
   return 0;
 }

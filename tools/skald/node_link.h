@@ -15,6 +15,12 @@ namespace skald::tools {
 /// Sends a question to the node, and returns its answer.
 using AskFunction = std::function<Result<admin::Answer>(admin::Question)>;
 
+/// A refusal becomes an error.
+template <class Question>
+auto fetch(const AskFunction& ask, const Question& question) {
+  return admin::expect<typename Question::Answer>(ask(question));
+}
+
 std::uint64_t steady_ms();
 /// A signal that is handled ends it early.
 void sleep_ms(std::uint64_t ms);

@@ -14,6 +14,10 @@
 
 namespace skald::tools {
 
+/// Prints `text` with control characters escaped. On a terminal, table titles are printed in bold.
+/// A title is a line in capitals that comes first or follows an empty line.
+int print(const std::string& text);
+
 /// The context of a running command. Its functions return the exit code.
 struct Invocation {
   const AskFunction& ask;
@@ -26,12 +30,13 @@ struct Invocation {
 
   /// Sends the question to the node with `consent`, and prints the answer.
   int show(admin::Question question) const;
+  int print_answer(const admin::Question& question, const admin::Answer& answer) const;
   int fail(const std::string& reason) const;
   /// Repeats a bulk deletion until it is complete. Its progress goes to standard error.
   template <class Question>
   Result<typename Question::Answer> ask_to_the_end(const Question& question) const {
     for (;;) {
-      auto done = admin::expect<typename Question::Answer>(ask(question));
+      auto done = fetch(ask, question);
       if (!done || !done->more) return done;
       std::fputs(Question::view(*done, status).c_str(), stderr);
     }

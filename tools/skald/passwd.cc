@@ -16,6 +16,7 @@
 #include "config/load.h"
 #include "mqtt/access/auth/directory.h"
 #include "mqtt/access/auth/password.h"
+#include "tools/skald/complaints.h"
 #include "tools/skald/password_file.h"
 
 namespace skald::tools {
@@ -189,11 +190,6 @@ CLI::App* add_passwd_command(CLI::App& app, PasswdArguments& arguments) {
   return command;
 }
 
-int run_passwd(const PasswdArguments& arguments) {
-  const Status done = run(arguments);
-  if (done) return 0;
-  std::fprintf(stderr, "%s\n", config::escaped(done.error().message).c_str());
-  return 1;
-}
+int run_passwd(const PasswdArguments& arguments) { return conclude(run(arguments)); }
 
 }  // namespace skald::tools

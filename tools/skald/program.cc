@@ -1,6 +1,7 @@
 #include "tools/skald/program.h"
 
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
@@ -38,6 +39,7 @@
 #include "mqtt/operations/restore/restore.h"
 #include "tools/bench/cli.h"
 #include "tools/skald/cert.h"
+#include "tools/skald/complaints.h"
 #include "tools/skald/console.h"
 #include "tools/skald/ctl.h"
 #include "tools/skald/empty_values.h"
@@ -51,6 +53,7 @@
 
 extern char** environ;  // NOLINT: POSIX names it so
 
+namespace skald::tools {
 namespace {
 
 constexpr const char* kConfigVariable = "SKALD_CONFIG";
@@ -65,7 +68,7 @@ struct NodeArguments {
   bool check = false;
   bool print_config = false;
   /// The text of `config` if that is a pipe, which a reload would find empty, and so without users.
-  std::optional<skald::config::ConfigFile> piped;
+  std::optional<config::ConfigFile> piped;
 };
 
 void add_node_command(CLI::App& app, NodeArguments& arguments) {
@@ -102,11 +105,10 @@ std::vector<std::pair<std::string, std::string>> environment() {
   return all;
 }
 
-skald::Result<skald::config::Loaded> load(NodeArguments& arguments) {
-  skald::config::LoadRequest request;
+Result<config::Loaded> load(NodeArguments& arguments) {
+  config::LoadRequest request;
   if (arguments.config) {
-    auto file =
-        arguments.piped ? *arguments.piped : skald::config::read_config_file(*arguments.config);
+    auto file = arguments.piped ? *arguments.piped : config::read_config_file(*arguments.config);
     if (!file) return file.error();
     if (std::error_code ignored; std::filesystem::is_other(*arguments.config, ignored))
       arguments.piped = *file;
@@ -118,7 +120,7 @@ skald::Result<skald::config::Loaded> load(NodeArguments& arguments) {
     request.overrides.push_back({"--data", "node", "data_dir", *arguments.data});
   }
   if (arguments.in_memory) request.overrides.push_back({"--memory", "node", "data_dir", ""});
-  return skald::tools::load_checked(request);
+  return load_checked(request);
 }
 
 /// If `--data` was not given, sets `data` to the directory that a node would use in the same
@@ -136,11 +138,11 @@ bool find_data(std::string& data) {
         loaded->origins.contains("node.data_dir") || std::filesystem::exists(directory, ignored))
       data = directory;
   } else {
-    const auto file = skald::config::read_config_file(node.config.value_or(""));
-    data = skald::config::find_data_dir(file ? file->text : "", environment());
+    const auto file = config::read_config_file(node.config.value_or(""));
+    data = config::find_data_dir(file ? file->text : "", environment());
   }
   if (data.empty()) {
-    if (!loaded) std::fprintf(stderr, "%s\n", loaded.error().message.c_str());
+    if (!loaded) complain(loaded.error().message);
     std::fputs(
         "--data is required, unless SKALD_NODE__DATA_DIR or the file in SKALD_CONFIG names the "
         "data directory, or the node keeps its data in this working directory. A node with "
@@ -151,9 +153,9 @@ bool find_data(std::string& data) {
 }
 
 /// Restores a backup. On failure, prints an error and returns false.
-bool restore(const std::string& file, const skald::config::Options& options, bool trusts_clock) {
+bool restore(const std::string& file, const config::Options& options, bool trusts_clock) {
   const std::string& data_dir = options.node.data_dir;
-  if (!skald::config::is_founder(options.cluster)) {
+  if (!config::is_founder(options.cluster)) {
     std::fputs(
         "--restore founds a cluster, so it is for one node only: the first of "
         "cluster.seed_endpoints, or the one with cluster.bootstrap = true. Start the others "
@@ -166,30 +168,29 @@ bool restore(const std::string& file, const skald::config::Options& options, boo
     std::fputs("--restore needs a data directory: --data, or node.data_dir\n", stderr);
     return false;
   }
-  const auto users = skald::auth::load_directory(options, skald::config::read_account_file, 0, 0);
+  const auto users = auth::load_directory(options, config::read_account_file, 0, 0);
   std::vector<std::string> notes;
-  skald::store::PosixFileSystem files;
-  const skald::restore::Machine machine{files, skald::actors::Clock::wall_ms(), trusts_clock,
-                                        skald::actors::random_u64};
+  store::PosixFileSystem files;
+  const restore::Machine machine{files, actors::Clock::wall_ms(), trusts_clock, actors::random_u64};
   const auto restored =
-      users ? skald::restore::restore_backup(machine, file, {options, **users}, notes)
-            : users.error();
+      users ? restore::restore_backup(machine, file, {options, **users}, notes) : users.error();
   if (!restored) {
-    std::fprintf(stderr, "%s\n", restored.error().message.c_str());
+    complain(restored.error().message);
     return false;
   }
-  std::fprintf(stderr, "%s: restored %llu sessions and %llu retained messages\n", data_dir.c_str(),
-               static_cast<unsigned long long>(restored->sessions),
-               static_cast<unsigned long long>(restored->retained));
-  for (const std::string& note : notes) std::fprintf(stderr, "warning: %s\n", note.c_str());
+  complain(fmt::format("{}: restored {} sessions and {} retained messages", data_dir,
+                       restored->sessions, restored->retained));
+  for (const std::string& note : notes) warn(note);
   return true;
 }
 
 /// Reads systemd's environment variables for readiness and watchdog notifications. See sd_notify(3)
 /// and sd_watchdog_enabled(3).
-skald::actors::Supervision supervision() {
-  skald::actors::Supervision found;
+actors::Supervision supervision() {
+  actors::Supervision found;
   if (const char* socket = std::getenv("NOTIFY_SOCKET")) found.socket = socket;
+  const char* supervised = std::getenv("SKALD_SUPERVISED");
+  actors::ServiceManager::restarts = supervised != nullptr && *supervised == '1';
   const char* watched = std::getenv("WATCHDOG_PID");
   const char* period = std::getenv("WATCHDOG_USEC");
   if (period != nullptr && (watched == nullptr || std::atoll(watched) == getpid())) {
@@ -199,8 +200,8 @@ skald::actors::Supervision supervision() {
 }
 
 /// Reads the TLS files as a start does, and prints their warnings.
-skald::Status check_tls_files(const skald::config::Options& options) {
-  namespace net = skald::actors::net;
+Status check_tls_files(const config::Options& options) {
+  namespace net = actors::net;
   auto warnings = net::check_listeners(options);
   if (!warnings) return warnings.error();
   const auto check_authorities = [&warnings](std::string_view setting, const std::string& file) {
@@ -211,80 +212,60 @@ skald::Status check_tls_files(const skald::config::Options& options) {
   check_authorities("[auth] http_ca_file", options.auth.http_ca_file);
   for (const auto& one : options.bridges) check_authorities("[[bridge]] ca_file", one.ca_file);
   for (const auto& one : options.sinks) check_authorities("[[sink]] ca_file", one.ca_file);
-  for (const std::string& line : *warnings)
-    std::fprintf(stderr, "warning: %s\n", skald::config::escaped(line).c_str());
+  for (const std::string& line : *warnings) warn(line);
   const auto of_cluster = net::load_node_certificates(
-      options.cluster, skald::gossip::common_name(options.cluster.env, options.node.name));
+      options.cluster, gossip::common_name(options.cluster.env, options.node.name));
   if (!of_cluster) return of_cluster.error();
   return net::check_outgoing_keys(options);
 }
 
 /// Prints a warning for each sink whose secrets cannot be loaded, or whose queue would be lost in a
 /// restart. These problems do not keep the node from starting.
-void warn_of_sinks(const skald::config::Options& options) {
-  for (const skald::config::SinkOptions& one : options.sinks) {
-    const auto warn = [&one](const std::string& what) {
-      std::fprintf(stderr, "warning: sink %s: %s\n", one.name.c_str(),
-                   skald::config::escaped(what).c_str());
-    };
-    if (const auto whole = skald::actors::with_secrets(one); !whole) warn(whole.error().message);
-    if (options.node.data_dir.empty()) warn("with an empty data_dir, a restart loses its queue");
+void warn_of_sinks(const config::Options& options) {
+  for (const config::SinkOptions& one : options.sinks) {
+    const std::string sink = "sink " + one.name + ": ";
+    if (const auto whole = actors::with_secrets(one); !whole) warn(sink + whole.error().message);
+    if (options.node.data_dir.empty())
+      warn(sink + "with an empty data_dir, a restart loses its queue");
   }
 }
 
 int run_node(NodeArguments arguments) {
-  skald::actors::WatchedFiles files(arguments.config.value_or(""));
+  actors::WatchedFiles files(arguments.config.value_or(""));
   const auto loaded = load(arguments);
-  if (!loaded) {
-    std::fprintf(stderr, "%s\n", loaded.error().message.c_str());
-    return 1;
-  }
+  if (!loaded) return complain(loaded.error().message);
   if (arguments.check) {
-    const auto users =
-        skald::auth::load_directory(loaded->options, skald::config::read_account_file, 0, 0);
-    if (!users) {
-      std::fprintf(stderr, "%s\n", users.error().message.c_str());
-      return 1;
-    }
-    for (const std::string& line : (*users)->warnings()) {
-      std::fprintf(stderr, "warning: %s\n", skald::config::escaped(line).c_str());
-    }
+    const auto users = auth::load_directory(loaded->options, config::read_account_file, 0, 0);
+    if (!users) return complain(users.error().message);
+    for (const std::string& line : (*users)->warnings()) warn(line);
     for (const std::string& path : loaded->options.cluster.balancer_libraries) {
-      if (const auto opened = skald::actors::open_balancer(path, "dist"); !opened) {
-        std::fprintf(stderr, "warning: %s\n", opened.error().message.c_str());
+      if (const auto opened = actors::open_balancer(path, "dist"); !opened) {
+        warn(opened.error().message);
       }
     }
     warn_of_sinks(loaded->options);
-    const auto unreadable = skald::tools::unreadable_for_service(loaded->options);
-    for (const std::string& line : unreadable) {
-      std::fprintf(stderr, "%s\n", skald::config::escaped(line).c_str());
-    }
+    const auto unreadable = unreadable_for_service(loaded->options);
+    for (const std::string& line : unreadable) complain(config::escaped(line));
     if (!unreadable.empty()) return 1;
-    if (const auto checked = check_tls_files(loaded->options); !checked) {
-      std::fprintf(stderr, "%s\n", skald::config::escaped(checked.error().message).c_str());
-      return 1;
-    }
+    if (const auto checked = check_tls_files(loaded->options); !checked)
+      return complain(checked.error().message);
   }
   if (arguments.check || arguments.print_config) {
-    for (const std::string& line : loaded->warnings) {
-      std::fprintf(stderr, "warning: %s\n", line.c_str());
-    }
+    for (const std::string& line : loaded->warnings) warn(line);
   }
-  if (arguments.print_config) std::fputs(skald::config::print_config(*loaded).c_str(), stdout);
+  if (arguments.print_config) std::fputs(config::print_config(*loaded).c_str(), stdout);
   if (arguments.check) std::puts("configuration ok");
   if (arguments.check || arguments.print_config) return 0;
 #ifdef SKALD_FAIL_POINTS
   std::fputs("built with fail points: for tests only\n", stderr);
   const char* const points = std::getenv("FAIL_POINTS");
-  if (const auto set = skald::actors::set_fail_points(points == nullptr ? "" : points); !set) {
-    std::fprintf(stderr, "FAIL_POINTS: %s\n", set.error().message.c_str());
-    return 1;
-  }
+  if (const auto set = actors::set_fail_points(points == nullptr ? "" : points); !set)
+    return complain("FAIL_POINTS: " + set.error().message);
 #endif
   if (arguments.restore && !restore(*arguments.restore, loaded->options, arguments.trusts_clock))
     return 1;
-  skald::actors::tune_allocator(skald::actors::capacity_for(loaded->options).loops);
-  return skald::actors::run_node(
+  actors::tune_allocator(actors::capacity_for(loaded->options).loops);
+  return actors::run_node(
       *loaded, [&arguments] { return load(arguments); }, files, supervision(),
       arguments.trusts_clock);
 }
@@ -314,8 +295,7 @@ bool is_unknown_command(const CLI::App& app, std::string_view word) {
 
 }  // namespace
 
-skald::Result<skald::config::Loaded> skald::tools::load_checked(
-    const config::LoadRequest& request) {
+Result<config::Loaded> load_checked(const config::LoadRequest& request) {
   auto loaded = config::load(request);
   if (!loaded) return loaded;
   if (const Status sound = sink::check_selects(*loaded); !sound) return sound.error();
@@ -334,7 +314,7 @@ skald::Result<skald::config::Loaded> skald::tools::load_checked(
   return loaded;
 }
 
-int skald::tools::run_program(int argc, char** argv) {
+int run_program(int argc, char** argv) {
   keep_standard_streams();
   const auto is = [&](std::string_view command) { return argc > 1 && argv[1] == command; };
   // `bench` has its own command line and help.
@@ -394,3 +374,5 @@ int skald::tools::run_program(int argc, char** argv) {
   }
   return run_node(node);
 }
+
+}  // namespace skald::tools

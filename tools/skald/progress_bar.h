@@ -20,9 +20,11 @@ class ProgressBar {
     std::string bar(kWidth + 1, '.');
     bar.front() = '[';
     std::fill_n(bar.begin() + 1, kWidth - kWidth * left / all, '#');
-    bar += "] " + words;
-    if (std::exchange(shown_, bar) != bar)
-      std::fprintf(stderr, redraws_ ? "\r%s\033[K" : "%s\n", bar.c_str());
+    show(bar + "] " + words);
+  }
+  void show(const std::string& line) {
+    if (std::exchange(shown_, line) != line)
+      std::fprintf(stderr, redraws_ ? "\r%s\033[K" : "%s\n", line.c_str());
   }
   /// Ends the bar's line, so that other text can follow.
   void end() {

@@ -7,6 +7,7 @@
 #include "balancers/rebalance.h"
 #include "mqtt/operations/admin/operations/maintenance.h"
 #include "mqtt/operations/admin/operations/views.h"
+#include "tools/skald/complaints.h"
 
 namespace skald::tools {
 
@@ -22,7 +23,7 @@ struct ReadyNode {
 /// Sends a MoveClients command, and returns the node's answer. Fails if the node does not answer,
 /// or is not ready.
 Result<admin::Moved> move_clients(const Invocation& call, const admin::MoveClients& command) {
-  Result<admin::Moved> moved = admin::expect<admin::Moved>(call.ask(command));
+  Result<admin::Moved> moved = fetch(call.ask, command);
   if (moved && moved->scope.silent.empty() && moved->is_ready) return moved;
   return Error{admin::name_of(call.status, command.node) + " is not ready, or does not answer"};
 }
@@ -77,7 +78,7 @@ int rebalance(const Invocation& call, std::uint64_t rate, bool dry_run) {
     if (const auto seen = move_clients(call, {node.id})) {
       nodes.push_back({node.id, *seen});
     } else {
-      std::fprintf(stderr, "left out: %s\n", seen.error().message.c_str());
+      complain("left out: " + seen.error().message);
     }
   }
   if (nodes.size() < 2) return call.fail("this needs two nodes or more that are ready");

@@ -14,7 +14,7 @@ namespace {
 /// Waits up to 5 s until the node knows the new voters. Before that, it would refuse a `remove`.
 void await_voters(const std::vector<admin::RecoverRange>& recovered, const Invocation& call) {
   for (int i = 0; i < 50; ++i, call.timer.sleep(100)) {
-    auto status = admin::expect<admin::ClusterStatus>(call.ask(admin::ShowStatus{}));
+    auto status = fetch(call.ask, admin::ShowStatus{});
     if (!status) return;
     for (admin::RangeInfo& range : status->ranges) range.leader = {};  // only the voters count
     const auto is_recovered = [&recovered](const admin::RangeInfo& range) {
@@ -40,7 +40,7 @@ int recover_ranges(const Invocation& call) {
     for (const std::string& wait : status.waits) text += "\n" + wait;
     return call.fail(text);
   }
-  const auto copies = admin::expect<admin::Copies>(call.ask(admin::ListCopies{}));
+  const auto copies = fetch(call.ask, admin::ListCopies{});
   if (!copies) return call.fail(copies.error().message);
   if (const std::vector<NodeId>& silent = copies->scope.silent; !silent.empty()) {
     return call.fail(

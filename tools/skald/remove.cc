@@ -45,12 +45,11 @@ int remove_and_wait(const Invocation& call, NodeId node) {
   if (!has_begun || node == call.status.self) {
     if (const int code = call.show(admin::RemoveNode{node}); code != 0) return code;
   }
-  std::fflush(stdout);
   const std::string name = admin::name_of(call.status, node);
   ProgressBar bar;
   std::size_t replicas = 1;
   for (;; call.timer.sleep(200)) {
-    const auto status = admin::expect<admin::ClusterStatus>(call.ask(admin::ShowStatus{}));
+    const auto status = fetch(call.ask, admin::ShowStatus{});
     if (!status)
       return call.fail(status.error().message + "\nKeep " + name +
                        " running, and repeat the command.");

@@ -11,6 +11,7 @@
 #include "mqtt/node/salvage/salvage.h"
 #include "mqtt/operations/admin/operations/views.h"
 #include "mqtt/operations/restore/restore.h"
+#include "tools/skald/complaints.h"
 
 namespace skald::tools {
 namespace {
@@ -116,10 +117,7 @@ CLI::App* add_salvage_command(CLI::App& app, SalvageArguments& arguments) {
 }
 
 int run_salvage(const SalvageArguments& arguments) {
-  const Status done = salvage_and_report(arguments);
-  if (!done)
-    std::fprintf(stderr, "skald salvage: %s\n", config::escaped(done.error().message).c_str());
-  return done ? 0 : 1;
+  return conclude(salvage_and_report(arguments), "skald salvage: ");
 }
 
 }  // namespace skald::tools

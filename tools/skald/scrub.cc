@@ -59,8 +59,7 @@ int report_scrub(const Invocation& call, const admin::ClusterStatus& status, Scr
     text += "ranges whose copies were all compared: " + std::to_string(all.compared) + " of " +
             std::to_string(all.ranges) + "\n";
   for (const std::string& range : all.differing) text += range + ": the copies differ\n";
-  std::fputs((call.json ? admin::json_of(admin::Answer(all)) : text).c_str(), stdout);
-  std::fflush(stdout);
+  print(call.json ? admin::json_of(all) : text);
   const auto count = [&all](const char* result) {
     return std::ranges::count(all.nodes, result, &NodeScrubbed::result);
   };
@@ -75,7 +74,7 @@ int report_scrub(const Invocation& call, const admin::ClusterStatus& status, Scr
 }  // namespace
 
 int scrub_and_wait(const Invocation& call) {
-  const auto begun = admin::expect<admin::ScrubBegun>(call.ask(admin::Scrub{}));
+  const auto begun = fetch(call.ask, admin::Scrub{});
   if (!begun) return call.fail(begun.error().message);
   Scrubbed all;
   std::vector<NodeId> ids;
@@ -91,7 +90,7 @@ int scrub_and_wait(const Invocation& call) {
   admin::ClusterStatus status = call.status;
   for (std::uint64_t left = 1; left > 0;) {
     call.timer.sleep(500);
-    auto now = admin::expect<admin::ClusterStatus>(call.ask(admin::ShowStatus{}));
+    auto now = fetch(call.ask, admin::ShowStatus{});
     // The asked node itself may be the one that is rebuilt.
     if (!now && std::ranges::count(all.nodes, "damaged", &NodeScrubbed::result) == 0)
       return call.fail(now.error().message);

@@ -8,7 +8,6 @@
 #include "config/base/text.h"
 #include "config/file.h"
 #include "mqtt/access/auth/stored_user.h"
-#include "mqtt/operations/admin/operations/json.h"
 
 namespace skald::tools {
 
@@ -19,7 +18,7 @@ template <class Question>
 Result<typename Question::Answer> ask_patiently(const Question& question, const Invocation& call) {
   const auto deadline = call.timer.now_ms() + 20'000;
   for (;;) {
-    auto answer = admin::expect<typename Question::Answer>(call.ask(question));
+    auto answer = fetch(call.ask, question);
     if (answer || !answer.error().message.ends_with("try again") || call.timer.now_ms() > deadline)
       return answer;
     call.timer.sleep(200);
@@ -29,11 +28,7 @@ Result<typename Question::Answer> ask_patiently(const Question& question, const 
 Result<admin::ReceiptSum> print_receipts(const admin::ListReceipts& question,
                                          const Invocation& call) {
   const auto sum = ask_patiently(question, call);
-  if (!sum) return sum;
-  std::fputs((call.json ? admin::json_of(admin::Answer(*sum))
-                        : admin::ListReceipts::view(*sum, call.status))
-                 .c_str(),
-             stdout);
+  if (sum) call.print_answer(question, *sum);
   return sum;
 }
 

@@ -12,6 +12,7 @@
 #include "config/base/hex.h"
 #include "config/keys.h"
 #include "mqtt/operations/api/token_hash.h"
+#include "tools/skald/complaints.h"
 
 namespace skald::tools {
 
@@ -63,10 +64,7 @@ int run_token(const TokenArguments& arguments) {
   if (restrictions) entry += *restrictions;
   const Result<config::ApiToken> token =
       restrictions ? config::read_api_token(entry) : restrictions.error();
-  if (!token) {
-    std::fprintf(stderr, "skald token: %s\n", token.error().message.c_str());
-    return 1;
-  }
+  if (!token) return complain("skald token: " + token.error().message);
   std::fprintf(stderr, "The token, which is shown only now:\n");
   std::printf("%s\n", secret.c_str());
   std::fflush(stdout);

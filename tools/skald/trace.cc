@@ -1,5 +1,7 @@
 #include "tools/skald/trace.h"
 
+#include <fmt/format.h>
+
 #include <cstdio>
 #include <utility>
 #include <vector>
@@ -8,6 +10,7 @@
 #include "mqtt/operations/admin/operations/json.h"
 #include "mqtt/operations/admin/operations/trace_view.h"
 #include "mqtt/operations/admin/operations/views.h"
+#include "tools/skald/complaints.h"
 #include "tools/skald/interrupts.h"
 
 namespace skald::tools {
@@ -23,15 +26,11 @@ class TracePrinter {
 
   void print(const admin::Trace& trace) {
     if (trace.left_out > 0) {
-      std::fprintf(stderr, "The trace buffer overflowed: %llu lines or more are missing here.\n",
-                   static_cast<unsigned long long>(trace.left_out));
+      complain(fmt::format("The trace buffer overflowed: {} lines or more are missing here.",
+                           trace.left_out));
     }
-    for (const NodeId node : trace.scope.silent) {
-      if (silent_ == trace.scope.silent) break;  // already reported
-      std::fprintf(stderr, "Node %s has not answered, so its part is missing here.\n",
-                   admin::name_of(status_, node).c_str());
-    }
-    silent_ = trace.scope.silent;
+    if (std::exchange(silent_, trace.scope.silent) != trace.scope.silent)
+      std::fputs(admin::below(trace.scope, status_, false).c_str(), stderr);
     if (json_) {
       for (const admin::TraceLine& line : trace.lines) std::puts(admin::json_line_of(line).c_str());
     } else {
@@ -54,13 +53,10 @@ int run_trace(admin::ReadTrace question, std::uint64_t seconds, const Invocation
   const Interrupts interrupts;
   TracePrinter printer(call.json, call.status);
   for (bool is_first = true; !interrupts.has_come(); is_first = false) {
-    const Result<admin::Trace> trace = admin::expect<admin::Trace>(call.ask(question));
+    const Result<admin::Trace> trace = fetch(call.ask, question);
     if (!trace) return call.fail(trace.error().message);
     if (trace->busy) return call.fail("there are too many other traces; try again in some seconds");
-    if (is_first) {
-      std::fprintf(stderr, "Tracing for %llu s. Ctrl-C ends this.\n",
-                   static_cast<unsigned long long>(seconds));
-    }
+    if (is_first) complain(fmt::format("Tracing for {} s. Ctrl-C ends this.", seconds));
     printer.print(*trace);
     question.after = trace->next;
     if (call.timer.now_ms() >= end) break;
