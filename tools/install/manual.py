@@ -17,7 +17,7 @@ skald \- a distributed MQTT broker
 .SH DESCRIPTION
 Skald is a broker for MQTT 3.1, 3.1.1 and 5.0 that runs as one node or as a cluster.
 The same program runs a node and contains the tools for operators.
-\fBskald console\fR offers the commands of \fBskald ctl\fR, except backup and rebalance.
+\fBskald console\fR offers the commands of \fBskald ctl\fR, except backup, rebalance and restart.
 Every command takes \fB\-\-help\fR.
 .SH COMMANDS
 .ad l

@@ -10,6 +10,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <functional>
 #include <span>
 #include <utility>
 
@@ -19,6 +20,7 @@
 #include "mqtt/operations/admin/operations/admin_codec.h"
 #include "mqtt/operations/admin/operations/maintenance.h"
 #include "tools/skald/backup.h"
+#include "tools/skald/complaints.h"
 #include "tools/skald/empty_values.h"
 #include "tools/skald/habits.h"
 #include "tools/skald/rebalance.h"
@@ -69,6 +71,22 @@ void add_remote_options(CLI::App& ctl, CtlArguments& arguments) {
     fill(remote.token, "SKALD_TOKEN");
     fill(remote.ca_file, "SKALD_CA_FILE");
   });
+}
+
+void add_restart_command(CLI::App& ctl, CtlArguments& arguments) {
+  RestartOptions& options = arguments.restart;
+  CLI::App* line = ctl.add_subcommand("restart", "drain and restart the nodes, one at a time")
+                       ->group(admin::kMaintenanceTask.title);
+  line->add_option("nodes", options.nodes, "only these nodes");
+  line->add_option("--command", options.command,
+                   "shell command that restarts $NODE_NAME on $NODE_HOST; without one, each node "
+                   "exits, and its service manager starts it");
+  line->add_option("--timeout", options.timeout, "longest wait for each step; 10m if absent");
+  line->add_option("--rate", options.rate, "clients to disconnect per second; 100 if absent")
+      ->check(CLI::Range(1, 100'000));
+  line->add_flag("--dry-run", options.consent.dry_run, "only check the nodes, and list them");
+  line->add_flag("--yes", options.consent.yes, "do not ask before a single node stops");
+  line->callback([&] { arguments.command.run = std::bind_front(restart_nodes, options); });
 }
 
 int run_parsed(const CtlArguments& arguments, const AskFunction& ask, const Timer& timer) {
@@ -165,6 +183,7 @@ CLI::App* add_ctl_command(CLI::App& app, CtlArguments& arguments,
       return rebalance(call, arguments.rebalance_rate, is_dry);
     };
   });
+  add_restart_command(*ctl, arguments);
   return ctl;
 }
 
@@ -182,7 +201,7 @@ int run_ctl(const CtlArguments& arguments) {
   if (!arguments.remote.url.empty()) {
     const Result<AskFunction> remote = connect_by_url(arguments.remote, arguments.word);
     if (!remote) {
-      std::fprintf(stderr, "skald ctl: %s\n", config::escaped(remote.error().message).c_str());
+      complain("skald ctl: " + remote.error().message);
       return arguments.command.error_code;
     }
     ask = *remote;

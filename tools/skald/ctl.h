@@ -9,6 +9,7 @@
 #include "mqtt/operations/admin/operations/question.h"
 #include "tools/skald/operator.h"
 #include "tools/skald/remote_node.h"
+#include "tools/skald/restart.h"
 
 namespace skald::tools {
 
@@ -22,6 +23,7 @@ struct CtlArguments {
   std::string backup;                   ///< the file that `backup` writes
   std::uint64_t backup_megabytes = 32;  ///< maximum speed of `backup`, in megabytes per second
   std::uint64_t rebalance_rate = 100;   ///< clients that `rebalance` moves per second
+  RestartOptions restart;
   OperatorArguments command;
 };
 

@@ -6,9 +6,10 @@ commands_sources = bench_cli + files(
   'init.cc', 'node_file.cc',
   'remote_node.cc', 'set_up.cc', 'erase.cc', 'send_many.cc', 'recover.cc', 'files.cc',
   'private_node.cc', 'service_user.cc', 'sqlite_file.cc', 'token.cc', 'trace.cc',
-  'import_users.cc', 'rebalance.cc', 'remove.cc', 'salvage.cc', 'scrub.cc', 'backfill.cc')
+  'import_users.cc', 'rebalance.cc', 'remove.cc', 'salvage.cc', 'scrub.cc', 'backfill.cc',
+  'printed_names.cc', 'restart.cc')
 commands_dependencies = [spdlog, auth, mosquitto, sink, restore, salvage, config, bench,
-  dependency('CLI11'),
+  dependency('CLI11'), dependency('absl_strings'),
   dependency('libedit'), dependency('sqlite3'), dependency('libcurl'), jansson, crypto]
 commands = declare_dependency(dependencies: commands_dependencies,
   link_whole: static_library('skald_commands', commands_sources, include_directories: root,

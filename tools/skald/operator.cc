@@ -20,9 +20,11 @@
 #include "mqtt/operations/admin/operations/recovery.h"
 #include "mqtt/operations/admin/operations/views.h"
 #include "tools/skald/backfill.h"
+#include "tools/skald/complaints.h"
 #include "tools/skald/erase.h"
 #include "tools/skald/import_users.h"
 #include "tools/skald/passwd.h"
+#include "tools/skald/printed_names.h"
 #include "tools/skald/recover.h"
 #include "tools/skald/remove.h"
 #include "tools/skald/scrub.h"
@@ -35,25 +37,6 @@ namespace skald::tools {
 namespace {
 
 bool is_capital(char c) { return c >= 'A' && c <= 'Z'; }
-
-/// Prints `text` with control characters escaped. On a terminal, table titles are printed in bold.
-/// A title is a line in capitals that comes first or follows an empty line.
-int print(const std::string& text) {
-  const bool plain = isatty(STDOUT_FILENO) == 0 || std::getenv("NO_COLOR") != nullptr;
-  const std::string safe = config::escaped_lines(text);
-  std::string_view rest = safe;
-  for (bool may_be_title = true; !rest.empty();) {
-    const std::string_view line = rest.substr(0, std::min(rest.find('\n'), rest.size() - 1) + 1);
-    rest.remove_prefix(line.size());
-    const bool is_title =
-        may_be_title && line.size() > 2 && is_capital(line[0]) && is_capital(line[1]);
-    may_be_title = line == "\n";
-    const bool bold = is_title && !plain;
-    std::printf("%s%.*s%s", bold ? "\033[1m" : "", static_cast<int>(line.size()), line.data(),
-                bold ? "\033[0m" : "");
-  }
-  return 0;
-}
 
 /// One subcommand: the request (`question`) that it sends to the node, and the command-line
 /// arguments that do not map directly to a field of that request.
@@ -164,19 +147,18 @@ int perform(const Command&, admin::ShowStatus&, const Invocation& call) {
   const int exit_code = print(admin::status_text(call.status));
   // List the sinks only if this node runs one. ListSinks asks all nodes, so a hung node would delay
   // the status output.
-  const auto own = admin::expect<admin::Actors>(call.ask(admin::ListActors{}));
+  const auto own = fetch(call.ask, admin::ListActors{});
   if (!own || std::ranges::count(own->actors, "sink", &admin::ActorInfo::kind) == 0)
     return exit_code;
-  const auto sinks = admin::expect<admin::Sinks>(call.ask(admin::ListSinks{}));
+  const auto sinks = fetch(call.ask, admin::ListSinks{});
   if (!sinks || sinks->sinks.empty()) return exit_code;
   return print("\n" + admin::ListSinks::view(*sinks, call.status));
 }
 
 int perform(const Command&, admin::ListProblems& list, const Invocation& call) {
-  const auto found = admin::expect<admin::Problems>(call.ask(list));
+  const auto found = fetch(call.ask, list);
   if (!found) return call.fail(found.error().message);
-  print(call.json ? admin::json_of(admin::Answer(*found))
-                  : admin::ListProblems::view(*found, call.status));
+  call.print_answer(list, *found);
   return std::ranges::any_of(found->problems, &admin::ProblemInfo::alarms) ? 1 : 0;
 }
 
@@ -185,7 +167,7 @@ int perform(const Command&, admin::ListProblems& list, const Invocation& call) {
 int perform(const Command&, admin::ReadJournal& read, const Invocation& call) {
   admin::JournalPage all{{}, true, {}};
   for (admin::ReadJournal question = read; all.more;) {
-    const auto page = admin::expect<admin::JournalPage>(call.ask(question));
+    const auto page = fetch(call.ask, question);
     if (!page) return call.fail(page.error().message);
     all.entries.insert(all.entries.end(), page->entries.begin(), page->entries.end());
     all.more = page->more;
@@ -195,8 +177,7 @@ int perform(const Command&, admin::ReadJournal& read, const Invocation& call) {
     return std::tie(one.at_ms, one.node, one.text);
   });
   all.entries.erase(std::unique(all.entries.begin(), all.entries.end()), all.entries.end());
-  return print(call.json ? admin::json_of(admin::Answer(all))
-                         : admin::ReadJournal::view(all, call.status));
+  return call.print_answer(read, all);
 }
 
 void add_words(Command& command, admin::DrainNode& drain) {
@@ -294,7 +275,7 @@ void add_words(Command& command, admin::ListClients&) {
 /// A sorted list is one page, so `--after` does not lead to the rest.
 int perform(const Command&, admin::ListClients& list, const Invocation& call) {
   if (list.sort.empty() || call.json) return call.show(list);
-  auto found = admin::expect<admin::Clients>(call.ask(list));
+  auto found = fetch(call.ask, list);
   if (!found) return call.fail(found.error().message);
   const std::string hint =
       std::exchange(found->more, false) ? "There are more: see --limit.\n" : "";
@@ -309,11 +290,11 @@ int perform(const Command& command, admin::ListQueues& list, const Invocation& c
   if (!command.rates) return call.show(list);
   if (call.json) return call.fail("--rates has no JSON; subtract the counts of two answers");
   const std::uint64_t start_ms = call.timer.now_ms();
-  const auto before = admin::expect<admin::Queues>(call.ask(list));
+  const auto before = fetch(call.ask, list);
   if (!before) return call.fail(before.error().message);
   call.timer.sleep(1000);
   const double passed_s = static_cast<double>(call.timer.now_ms() - start_ms) / 1000;
-  const auto now = admin::expect<admin::Queues>(call.ask(list));
+  const auto now = fetch(call.ask, list);
   if (!now) return call.fail(now.error().message);
   return print(admin::rates_text(*before, *now, passed_s, call.status));
 }
@@ -360,7 +341,7 @@ int perform(const Command& command, admin::ShowHistory& history, const Invocatio
   bool is_first = true;
   for (admin::ShowHistory question = history;;) {
     question.limit = admin::rows_of(left);
-    auto page = admin::expect<admin::History>(call.ask(question));
+    auto page = fetch(call.ask, question);
     if (!page) return call.fail(page.error().message);
     left -= page->messages.size();
     exports ? void(print(admin::lines_of(*page, std::exchange(is_first, false))))
@@ -368,21 +349,17 @@ int perform(const Command& command, admin::ShowHistory& history, const Invocatio
     if (std::ferror(stdout) != 0) return call.fail("the output cannot be written");
     question.after = page->next;
     if (page->more && left > 0) continue;
-    if (exports && page->more)
-      std::fprintf(stderr, "There are more: --after %s\n", page->next.c_str());
+    if (exports && page->more) complain("There are more: --after " + page->next);
     if (exports) return 0;
     page->messages = std::move(all);
-    return print(call.json ? admin::json_of(admin::Answer(*page))
-                           : admin::ShowHistory::view(*page, call.status));
+    return call.print_answer(history, *page);
   }
 }
 
 template <class Question>
 int delete_in_bulk(const Question& question, const Invocation& call) {
   const auto done = erase_after_asking(question, call);
-  if (!done) return call.fail(done.error().message);
-  return print(call.json ? admin::json_of(admin::Answer(*done))
-                         : Question::view(*done, call.status));
+  return done ? call.print_answer(question, *done) : call.fail(done.error().message);
 }
 
 void add_words(Command& command, admin::EndSession&) {
@@ -474,7 +451,6 @@ void add_words(Command& command, admin::DeleteTenant&) {
 int delete_tenant(const Command& command, const admin::DeleteTenant& tenant,
                   const Invocation& call) {
   if (const int code = call.show(tenant); code != 0 || call.consent.dry_run) return code;
-  std::fflush(stdout);
   admin::ListTenants list;
   list.prefix = tenant.name;
   list.deleted = true;
@@ -483,7 +459,7 @@ int delete_tenant(const Command& command, const admin::DeleteTenant& tenant,
   };
   for (unsigned polls = 1;; ++polls) {
     call.timer.sleep(200);
-    const auto found = admin::expect<admin::Tenants>(call.ask(list));
+    const auto found = fetch(call.ask, list);
     if (!found) return call.fail(found.error().message);
     if (std::ranges::none_of(found->tenants, is_purging))
       return command.no_wait ? 0 : wait_for_rewrites(call);
@@ -500,13 +476,16 @@ void add_words(Command& command, admin::ReadTrace& trace) {
   command.line.add_option("subject", command.subject, "client or topic")
       ->required()
       ->check(CLI::IsMember({"client", "topic"}));
-  command.line.add_option("name", trace.filter, "a client id, or a topic filter")->required();
+  const auto take = [&](const std::string& name) {
+    (command.subject == "client" ? trace.name.id : trace.filter) = name;
+  };
+  command.line.add_option_function<std::string>("name", take, "a client id, or a topic filter")
+      ->required();
   add_parameter(command,
                 {"seconds", admin::between(&command.seconds, 1, 86'400), "--seconds", "how long"});
 }
 
 int perform(const Command& command, admin::ReadTrace& trace, const Invocation& call) {
-  if (command.subject == "client") std::swap(trace.name.id, trace.filter);
   return run_trace(trace, command.seconds, call);
 }
 
@@ -600,7 +579,7 @@ int perform(const Command& command, admin::ImportUsers& model, const Invocation&
   if (call.consent.dry_run) {
     const Result<admin::Differences> plan = plan_import(*lines, model, call);
     if (!plan) return call.fail(command.file + ": " + plan.error().message);
-    return print(call.json ? admin::json_of(admin::Answer(*plan)) : plan->text());
+    return call.print_answer(model, *plan);
   }
   admin::Saved all{command.file + " is imported"};
   Invocation asking = call;
@@ -613,7 +592,6 @@ int perform(const Command& command, admin::ImportUsers& model, const Invocation&
     }
     all.notes.insert(all.notes.end(), saved.notes.begin(), saved.notes.end());
     all.left_out.insert(all.left_out.end(), saved.left_out.begin(), saved.left_out.end());
-    std::fflush(stdout);
   });
   if (!done) all.text = command.file + ": " + done.error().message;
   if (call.json) print(admin::json_of(admin::Answer(all)));
@@ -670,7 +648,11 @@ void add_command(CLI::App& to, const admin::Descriptor& descriptor, OperatorArgu
     if (may_change && call.status.supported_level < (has_seen ? kRelease.level : kPreviousLevel))
       return refuse_old_node(call);
     call.consent = command->question.consent;
-    const Status found = find_ids(*command, call.status);
+    Status found = find_ids(*command, call.status);
+    // With --prefix or --list, the first word of `send` is a topic.
+    if (found &&
+        (!command->question.is<admin::SendMessage>() || command->line.count("payload") > 0))
+      found = resolve_names(command->question, call.ask);
     if (!found) return call.fail(found.error().message);
     std::optional<int> exit_code;
     admin::with_operation(command->question, [&](auto& one) {
@@ -704,17 +686,39 @@ void add_shorthands(CLI::App& to, OperatorArguments& arguments) {
 
 }  // namespace
 
+int print(const std::string& text) {
+  const bool plain = isatty(STDOUT_FILENO) == 0 || std::getenv("NO_COLOR") != nullptr;
+  const std::string safe = config::escaped_lines(text);
+  std::string_view rest = safe;
+  for (bool may_be_title = true; !rest.empty();) {
+    const std::string_view line = rest.substr(0, std::min(rest.find('\n'), rest.size() - 1) + 1);
+    rest.remove_prefix(line.size());
+    const bool is_title =
+        may_be_title && line.size() > 2 && is_capital(line[0]) && is_capital(line[1]);
+    may_be_title = line == "\n";
+    const bool bold = is_title && !plain;
+    std::printf("%s%.*s%s", bold ? "\033[1m" : "", static_cast<int>(line.size()), line.data(),
+                bold ? "\033[0m" : "");
+  }
+  std::fflush(stdout);
+  return 0;
+}
+
+int Invocation::print_answer(const admin::Question& question, const admin::Answer& answer) const {
+  return print(json ? admin::json_of(answer)
+                    : admin::descriptor_of(question).text_of(answer, status));
+}
+
 int Invocation::show(admin::Question question) const {
   Invocation call = *this;
   const Result<admin::Answer> answer = ask_with_consent(question, call);
   if (!answer) return fail(answer.error().message);
   if (const auto* refused = answer->get_if<admin::Refused>()) return fail(refused->reason);
-  return print(json ? admin::json_of(*answer)
-                    : admin::descriptor_of(question).text_of(*answer, status));
+  return print_answer(question, *answer);
 }
 
 int Invocation::fail(const std::string& reason) const {
-  std::fprintf(stderr, "%s%s\n", program.c_str(), config::escaped_lines(reason).c_str());
+  complain(program + reason);
   return error_code;
 }
 
@@ -744,8 +748,7 @@ void add_operator_commands(CLI::App& to, OperatorArguments& arguments, const std
 int run_operator(const OperatorArguments& arguments, const AskFunction& ask,
                  const std::string& program, const Timer& timer) {
   Invocation call{ask, timer, program, arguments.json, {}, {}, arguments.error_code};
-  Result<admin::ClusterStatus> status =
-      admin::expect<admin::ClusterStatus>(ask(admin::ShowStatus{}));
+  Result<admin::ClusterStatus> status = fetch(ask, admin::ShowStatus{});
   if (!status) return call.fail(status.error().message);
   call.status = std::move(*status);
   return arguments.run(call);

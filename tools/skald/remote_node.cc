@@ -138,7 +138,7 @@ class ApiLink {
 bool is_about_cluster(const std::string& command) {
   if (const admin::Descriptor* operation = admin::find_descriptor(command))
     return operation->confine == nullptr;
-  return command == "nodes" || command == "ranges" || command == "backup";
+  return command == "nodes" || command == "ranges" || command == "backup" || command == "restart";
 }
 
 Error only_by_socket(const std::string& command) {
@@ -172,7 +172,8 @@ Result<AskFunction> connect_by_url(const RemoteNode& node, const std::string& co
       return admin::Answer(std::move(unknown));
     }
     const admin::Descriptor& operation = admin::descriptor_of(question);
-    if (!operation.role && !question.is<admin::CopyRange>()) return only_by_socket(operation.name);
+    if (!operation.role && !api::is_step_of_ctl(operation.name))
+      return only_by_socket(operation.name);
     const Result<std::string> bytes = link->post(operation.name, query_of(question));
     if (!bytes) return bytes.error();
     return admin::decode_answer(*bytes, question);
