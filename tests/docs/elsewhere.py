@@ -38,6 +38,7 @@ TESTED_BY = [
     (r"helm upgrade skald tools/deploy/helm/skald --reset-then-reuse-values --set level=5",
      PODS_TEST, "def next_release("),
     (r"skald ctl level 5", "tests/upgrade/pinned_test.py", '"level", str(LEVEL)'),  # from level 3
+    (r"skald ctl restart.*", "tests/wire/cluster/restart_test.py", '"restart", "--command"'),
     # These read the block from the page, and run it under a real systemd or Podman.
     (r"systemctl status skald", VM_PACKAGE, 'follow("systemctl status skald"'),
     (r"sudo (systemctl reload|journalctl -u) skald.*", VM_PACKAGE, 'follow("systemctl reload'),

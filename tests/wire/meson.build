@@ -28,7 +28,7 @@ wire_tests = {
   'cluster': ['cluster_test', 'cross_node_delivery_test', 'cross_node_takeover_test', 'links_test',
               'suback_test', 'clock_test', 'waits_test', 'members_test', 'membership_tls_test',
               'drain_test', 'weather_test', 'starts_test', 'groups_test', 'rollout_test',
-              'capacity_test', 'removals_test', 'snapshots_test', 'clones_test'],
+              'capacity_test', 'removals_test', 'snapshots_test', 'clones_test', 'restart_test'],
   'process': ['node_test', 'process_environment_test', 'options_test', 'created_files_test',
               'printed_text_test', 'cert_test', 'container_test', 'set_clock_test',
               'start_clock_test', 'twelve_years_test', 'data_directory_test',

@@ -33,6 +33,18 @@ std::string output_of(const std::function<void()>& what) {
   return *config::read_account_file(kFile);
 }
 
+/// Carries out the lines of the file `orders`, which a shell command of `ctl` may have written.
+void follow_orders(Nodes& nodes) {
+  const auto text = config::read_account_file("orders");
+  if (!text) return;
+  unlink("orders");
+  for (const std::string& line : lines_of(*text)) {
+    Words words(Pipeline::parse(line).words);
+    const std::string command = words.next("the command");
+    nodes.run(command, words, command == "stop");
+  }
+}
+
 }  // namespace
 
 Outcome run_ctl(Nodes& nodes, sim::MqttNode& node, Lines words,
@@ -47,6 +59,7 @@ Outcome run_ctl(Nodes& nodes, sim::MqttNode& node, Lines words,
                            [&](std::uint64_t ms) {
                              if (nodes.scheduler().now() > end)
                                throw ScriptError("it waits for ever");
+                             follow_orders(nodes);
                              nodes.pass(ms * sim::kMillisecond);
                            }};
   int code = 0;

@@ -48,5 +48,18 @@ def test_each_token_keeps_its_rights():
         check("1 retained" in site.ctl("verify", f"{place}/b"), "the backup")
 
 
+@OWN
+def test_the_token_of_a_tenant_takes_printed_names_and_learns_nothing():
+    with Site(1) as site:
+        for tenant in ("acme", "farm"):
+            site.ctl("tenant", "add", tenant)
+            user = f"{tenant}/bob"
+            site.node.client("meter", user_name=user, password=site.add("user", user))
+        token = site.add("token", "eve", "--role", "operate", "--tenant", "acme")
+        check("acme/meter" in remote(site, token, "client", "acme/meter"), "its own client")
+        for name in ("farm/meter", "nobody/meter"):
+            equal(remote(site, token, "client", name), "There is no such client.\n")
+
+
 if __name__ == "__main__":
     raise SystemExit(main(globals()))
