@@ -62,11 +62,12 @@ Async<Answer> edit_declared(const EditDefinition& edit, Context& context) {
   if (!present.state && edit.action == edit.set) co_return lack_of(id.section(), id.name);
   // The range refuses to add a stream that exists with other settings.
   const bool adds = edit.action == edit.add;
+  const setup::Definition given =
+      edit.edited(adds ? setup::Definition() : present.state.value_or({}));
   config::Options alone;
-  co_await config::add_table(alone, id,
-                             edit.edited(adds ? setup::Definition() : present.state.value_or({})));
+  co_await config::add_table(alone, id, given);
   const setup::Definition wanted = config::definitions_of(std::move(alone)).begin()->second;
-  const WriteDeclared write{{id, present.state, wanted}, adds ? 0 : present.version};
+  const WriteDeclared write{{id, present.state, given}, adds ? 0 : present.version};
   co_await context.check_by(kFirstLoop, write);
   const setup::Step step{id, present.state, setup::completed(id, wanted, present.state)};
   if (adds && step.before && step.changes() && context.is_dry_run())
