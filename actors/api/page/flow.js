@@ -4,7 +4,7 @@ import {el, empty, notice, to, update} from "./dom.js";
 import {flowTable, kKinds, sharedAsks} from "./flows.js";
 import {Field} from "./form.js";
 import {action, meter, repeat} from "./manage.js";
-import {Sender} from "./plan.js";
+import {seenOf, Sender} from "./plan.js";
 import {trial} from "./trial.js";
 import {clientName, sentence} from "./words.js";
 
@@ -23,17 +23,18 @@ const kUrls = {http: "http://localhost:8080/hook", postgresql: "postgresql://ska
 const kFirstRule = "SELECT 'copy/' || topic AS topic, payload\nFROM messages";
 
 const sectionOf = (kind) => (kind === "rule" ? "sink" : kind);
+const namesOf = (fields) => fields.map((one) => one.key.name);
 const valuesOf = (fields) => Object.fromEntries(fields.map((one) => [one.key.name, one.value]));
 
 /** Returns [operation, parameters]. A field that `isForeign` belongs to other types of sinks. */
 function requestOf(kind, fields, row) {
   const own = fields.filter((one) => !one.isForeign);
-  if (kind === "queue") return ["declare", valuesOf(own)];
-  if (!row) return [`${sectionOf(kind)}-add`, valuesOf(own.filter((one) => !one.isDefault || one.key.name === "type"))];
-  const changed = own.filter((one) => one.isChanged);
-  if (kind === "stream") return ["stream-set", {...valuesOf(changed), tenant: row.tenant, name: row.name}];
-  const unset = fields.filter((one) => (one.isForeign ? one.key.name in row.keys : one.isChanged && one.isDefault));
-  return [`${sectionOf(kind)}-set`, {...valuesOf(changed.filter((one) => !one.isDefault)), name: row.name, unset: unset.map((one) => one.key.name)}];
+  if (!row) return [kind === "queue" ? "declare" : `${sectionOf(kind)}-add`, valuesOf(own.filter((one) => !one.isDefault || one.key.name === "type"))];
+  const changed = fields.filter((one) => (one.isForeign ? one.key.name in row.keys : one.isChanged));
+  const unset = changed.filter((one) => kind !== "stream" && (one.isForeign || one.isDefault));
+  return [`${sectionOf(kind)}-set`, {...valuesOf(changed.filter((one) => !unset.includes(one))), ...(unset.length && {unset: namesOf(unset)}),
+    name: row.name, ...(kKinds[kind].isOfTenants && {tenant: row.tenant}),
+    seen: seenOf(namesOf(changed), Object.fromEntries(changed.map((one) => [one.key.name, one.shown])))}];
 }
 
 function fieldsOf(kind, keys, row, given) {
@@ -72,14 +73,11 @@ function editor(kind, fields, row, signal, then) {
   const sender = new Sender(outcome, word);
   const submit = async (event) => {
     event.preventDefault();
-    if (row && !fields.some((one) => one.isChanged)) return update(outcome, notice("Nothing has changed."));
-    const [operation, parameters] = requestOf(kind, fields, row);
     button.disabled = true;
     update(outcome, el("p.hint", "Waiting for the nodes …"));
     try {
       const {name, tenant} = valuesOf(fields);
-      if (!row && kind === "queue" && await find(kind, {name, tenant}, sharedAsks(signal))) throw new Error(`The queue ${name} exists already.`);
-      const done = await sender.send(operation, parameters);
+      const done = await sender.send(...requestOf(kind, fields, row));
       if (done && !signal.aborted) then(done, {name, tenant});
     } catch (error) {
       update(outcome, notice(error.message, "bad"));

@@ -25,6 +25,7 @@ export class Field {
   /** `value` is a list of texts, as in a definition. */
   constructor(key, value = key.default_value) {
     this.key = key;
+    this.shown = value;
     this.input = Object.assign(inputOf(key), {name: key.name});
     this.text = textOf(key, value);
     this.first = this.text;

@@ -1,7 +1,7 @@
 // The parts that the views of users, bans and nodes share: forms, commands, and lists that reload.
 import {mayOperate} from "./api.js";
 import {el, empty, notice} from "./dom.js";
-import {Sender} from "./plan.js";
+import {seenOf, Sender} from "./plan.js";
 import {rate} from "./words.js";
 
 /** {name, title, hint?, value?, required?, type?, rows?, options?: [[value, title]]} */
@@ -35,9 +35,10 @@ export function action(word, {title = word, text, fields = [], kind = "", reques
     const form = el("form", {onsubmit: async (event) => {
       event.preventDefault();
       yes.disabled = true;
-      const values = Object.fromEntries(new FormData(form));
+      let operation, parameters;
       try {
-        const done = await sender.send(...request(values));
+        [operation, parameters] = request(Object.fromEntries(new FormData(form)));
+        const done = await sender.send(operation, parameters);
         if (!done) return;
         if (done.secrets?.length) {
           dialog.replaceChildren(secretsOf(done));
@@ -51,6 +52,7 @@ export function action(word, {title = word, text, fields = [], kind = "", reques
         then(done);
       } catch (error) {
         fail(error);
+        if (parameters?.seen) then();  // the list may be stale
       } finally {
         yes.disabled = false;
       }
@@ -61,6 +63,14 @@ export function action(word, {title = word, text, fields = [], kind = "", reques
     if (!fields.length) sender.show(...request({})).catch(fail);
   };
   return el("button", {type: "button", class: kind, onclick: open}, word);
+}
+
+/** A button whose form edits a `row` of a list. It sends only the fields that were changed; `spelled` may reword those. */
+export function change(title, operation, row, fields, then, spelled = (value) => value) {
+  return action("Change", {title, fields: fields.map((one) => ({...one, value: row[one.name]})), request: (values) => {
+    const keys = Object.keys(values).filter((key) => values[key] !== row[key]);
+    return [operation, {name: row.name, ...Object.fromEntries(keys.map((key) => [key, spelled(values[key])])), seen: seenOf(keys, row)}];
+  }}, then);
 }
 
 /** The last column of a table, for tokens that may operate. */

@@ -5,6 +5,15 @@ import {sentence} from "./words.js";
 
 export const planOf = (operation, parameters) => command(operation, {...parameters, dry_run: true});
 
+/** The `seen` of an edit: the values of these keys as its form has shown them. The node refuses the edit if one has changed since. */
+export function seenOf(keys, shown) {
+  if (!keys.length) throw new Error("Nothing has changed.");
+  return keys.map((key) => `${key}=${[shown[key]].flat().join("\n")}`);
+}
+
+/** The kinds of things that these commands create, or else replace. */
+const kReplaces = {declare: "queue", "role-set": "role", ban: "ban", "user-import": "user"};
+
 function effectView({action, kind, tenant, name, keys, loss}) {
   const title = `${sentence(action)} ${kind} ${tenant && tenant !== "default" ? `${tenant}/` : ""}${name}`;
   return el("div", notice(loss ? `${title}: this ${loss}.` : title, loss ? "warn" : ""),
@@ -42,18 +51,28 @@ export class Sender {
     this.outcome.replaceChildren(planView(plan), ...below);
   }
 
+  async #askAgain(operation, parameters, why = "") {
+    await this.show(operation, parameters, el("p", `${why}Click "${this.word}" again to go on.`));
+    attend(this.outcome);
+    return null;
+  }
+
   /** Resolves to the answer; or to null, if the user has to see the plan first. */
   async send(operation, parameters) {
     const {request, plan} = this.#shown;
     this.#shown = {};
-    const consent = request === JSON.stringify([operation, parameters]) && consentTo(plan);
+    let consent = request === JSON.stringify([operation, parameters]) && consentTo(plan);
+    if (!consent && operation in kReplaces && !parameters.seen) {
+      const {differences, id} = await planOf(operation, parameters);
+      const old = differences.find(({kind, action}) => kind === kReplaces[operation] && action === "change");
+      if (old) return this.#askAgain(operation, parameters, `The ${old.kind} ${old.name} exists already. `);
+      consent = {plan: id};
+    }
     try {
       return await command(operation, {...parameters, ...consent});
     } catch (error) {
       if (!error.message.endsWith("nothing is done without --yes")) throw error;
-      await this.show(operation, parameters, el("p", `Click "${this.word}" again to go on.`));
-      attend(this.outcome);
-      return null;
+      return this.#askAgain(operation, parameters);
     }
   }
 }

@@ -2,7 +2,7 @@
 import {ask, ownTenant} from "./api.js";
 import {purgeTenant} from "./cleaning.js";
 import {el, empty, table, to} from "./dom.js";
-import {action, actionColumn, reloading, state} from "./manage.js";
+import {action, actionColumn, change, reloading, state} from "./manage.js";
 import {kBatch, paged, sorted} from "./order.js";
 import {count, duration, time} from "./words.js";
 
@@ -54,18 +54,15 @@ const kLists = {
     ["Roles", (one) => one.roles.replaceAll(",", ", ") || (one.default_roles ? `${one.default_roles} (default)` : "–")],
     ["Client id", (one) => one.client_id || "any"], ["Source", source],
     ...ifStored((one) => [
-      action("Change", {title: `Change ${short(one.name)}`, fields: [{...kRoles, value: one.roles}, {...kClientId, value: one.client_id}],
-        request: ({roles, client_id}) => ["user-change", {name: one.name, roles: roles || (one.roles && "-"), client_id: client_id || "-"}]}, then),
+      change(`Change ${short(one.name)}`, "user-change", one, [kRoles, kClientId], then, (value) => value || "-"),
       action("New secret", {text: `The clients of ${short(one.name)} are closed when the old one ends, and need the new one.`, fields: [kPassword, ...kKeepOld],
         request: (values) => ["user-change", {name: one.name, ...keptOld(values), generate: !values.password}]}, then),
       toggle("user", one, then), remove("user", one, "Its clients are closed and kept out.", then)]),
   ]],
   roles: (then) => [[adder("Set role", "role-set", [kName, kRules], then)], [
     ["Role", (one) => one.name], ["Rules", (one) => el("code.payload", one.rules.trim()), "whole"],
-    ...actionColumn(({name, rules}) => [
-      action("Change", {title: `Change ${name}`, fields: [{...kRules, value: rules}],
-        request: (values) => ["role-set", {name, ...values}]}, then),
-      remove("role", {name}, "This works only if no user has the role.", then)]),
+    ...actionColumn((one) => [change(`Change ${one.name}`, "role-set", one, [kRules], then),
+      remove("role", one, "This works only if no user has the role.", then)]),
   ]],
   tenants: (then) => [[adder("Add tenant", "tenant-add", [kName], then), purgeTenant()], [
     ["Tenant", (one) => el("a", {href: to("users", {prefix: `${one.name}/`})}, one.name)], ["State", enabled], ["Source", source],
@@ -76,10 +73,8 @@ const kLists = {
     ["Topics", (one) => one.topics || "–"], ["Source", source],
     ["Expires", (one) => (one.expired ? "expired" : one.expires_ms ? time(one.expires_ms) : "never"), "time"],
     ["Last used", (one) => (one.used_ms ? time(one.used_ms) : "–"), "time"],
-    ...ifStored(({name, role}) => [
-      action("Change", {title: `Change ${name}`, fields: [{...kTokenRole, value: role}],
-        request: (values) => ["token-change", {name, ...values}]}, then),
-      remove("token", {name}, "The token will no longer work for the API or this page.", then)]),
+    ...ifStored((one) => [change(`Change ${one.name}`, "token-change", one, [kTokenRole], then),
+      remove("token", one, "The token will no longer work for the API or this page.", then)]),
   ]],
   denials: (then) => [[el("button", {onclick: then}, "Refresh")], [
     ["Last", (one) => `${duration(one.ago_ms / 1000)} ago`, "time"], ["Times", (one) => count(one.count), "number"],

@@ -8,10 +8,10 @@ import tomllib
 from tests.docs.reader import imitate_sources
 from tests.mqtt.connectors.sink.real.targets import PASSWORD, Http
 from tests.wire.admin.chromium import Chromium
-from tests.wire.admin.page_steps import drawn, enter, keep, shows, submit
+from tests.wire.admin.page_steps import drawn, enter, keep, log_in, shows, submit
 from tests.wire.admin.served import Served
 from tests.wire.harness import OWN, folder, main, slow
-from tools.testbed import ROOT, Node, check, equal, free_ports, until
+from tools.testbed import ROOT, Node, check, ctl, equal, free_ports, until
 from tools.testbed.server import Server
 
 HEAT = ("SELECT 'alarms/' || topic_level(topic, 2) AS topic, payload_json->>'$.celsius' AS celsius"
@@ -141,6 +141,103 @@ def test_forms_change_only_what_was_edited():
         shows(page, "main", "No sink yet")
         check("Log out" not in page.text(), "only the proxy can end its login")
         equal(page.complaints(), [], "errors of the page")
+
+
+@OWN
+def test_a_form_with_an_older_view_undoes_nothing():
+    def listed(operation):
+        rows = broker.ask(operation)[operation]
+        return next(one for one in rows if one["name"] in ("n", "default/n"))
+
+    def defined(kind):
+        return next(one for one in tomllib.loads(broker.ask("export")["toml"])[kind]
+                    if one["name"] == "n")
+
+    def other(operation, name="n", **parameters):
+        status, answer = broker.command(operation, name=name, **parameters)
+        equal(status, 200, f"{operation}: {answer}")
+        return answer
+
+    def open_form(view, button=None):
+        page.run(f"document.querySelector('.view').remove(); history.replaceState(null, '', "
+                 f"'#/{view}'); dispatchEvent(new Event('hashchange'))")
+        if button:
+            press(page, "main button", button)
+        page.until("document.querySelector('dialog[open], .editor')")
+
+    def send_form(form, *texts, **values):
+        for name, value in values.items():
+            enter(page, f"{form} [name={name}]", value)
+        press(page, f"{form} [type=submit]:enabled")
+        if texts:
+            shows(page, form, *texts)
+        else:
+            page.until("!document.querySelector('dialog[open]')")
+
+    with Served() as broker, Chromium() as page:
+        other("declare", "dead")
+        other("declare", filter="a")
+        other("stream-add", filter="a")
+        other("sink-add", filter="a", url="http://127.0.0.1:1")
+        other("bridge-add", addresses=["127.0.0.1:1"], topics=["a out", "b out"], paused=True)
+        log_in(page, broker, broker.token)
+        for kind, key, theirs, mine in (("queue", "dead_letters", "dead", "max_age_s"),
+                                        ("stream", "replay_rate", 7, "max_age_s"),
+                                        ("sink", "max_tries", 7, "max_age_s"),
+                                        ("bridge", "topics", ["c out", "d out"], "keep_alive_s")):
+            open_form(f"flow?kind={kind}&name=n")
+            operation = "declare" if kind == "queue" else f"{kind}-set"
+            other(operation, **{key: theirs})
+            save(page, **{mine: 5000})
+            equal((defined(kind)[key], defined(kind)[mine]), (theirs, 5000), kind)
+            page.until("document.querySelector('.editor')")
+            other(operation, **{mine: 6000})
+            send_form(".editor", "6000", **{mine: 7000})
+            equal(defined(kind)[mine], 6000, kind)
+        open_form("flow?kind=bridge&name=n")
+        save(page, topics="e out")
+        equal(defined("bridge")["topics"], ["e out"])
+
+        other("role-set", rules="allow all a\nallow all b")
+        other("user-add", roles="n,all")
+        (token,) = other("token-add", role="read")["secrets"]
+        open_form("users", "Change")
+        other("user-change", roles="n")
+        send_form("dialog", client_id="meter")
+        equal((listed("users")["roles"], listed("users")["client_id"]), ("n", "meter"))
+        for kind, operation, key, theirs, mine in (
+                ("users", "user-change", "roles", "none", "all"),
+                ("roles", "role-set", "rules", "allow all theirs", "allow all mine"),
+                ("tokens", "token-change", "role", "disabled", "operate")):
+            open_form(f"users?list={kind}", "Change")
+            other(operation, **{key: theirs}, yes=True)
+            send_form("dialog", theirs, **{key: mine})
+            equal(listed(kind)[key], theirs, kind)
+
+        open_form("users?list=roles", "Set role")
+        send_form("dialog", "exists already", name="n", rules="allow all #")
+        equal(listed("roles")["rules"], "allow all theirs")
+        other("ban", kind="client")
+        open_form("bans", "Add ban")
+        send_form("dialog", "exists already", "again to go on", name="n")
+        equal(listed("bans")["until_ms"], 0)
+        send_form("dialog")
+        check(listed("bans")["until_ms"] > 0, "the second click shortens the ban")
+        clients = [broker.client(name) for name in "ab"]
+        open_form("bans", "Add ban")
+        send_form("dialog", "closes 2 connections", "again to go on", kind="address", name="127.0.0.1")
+        equal(len(broker.ask("bans")["bans"]), 1)
+        send_form("dialog")
+        clients[0].expect_end(0x98)
+
+        other("token-change", role="operate")
+        page.run(f"sessionStorage.setItem('skald-token', '{token['secret']}')")
+        broker.write([broker.watcher_entry])
+        ctl(broker.data, "reload", "--yes")
+        open_form("users?list=tokens", "Change")
+        send_form("dialog", "again to go on", role="read")
+        equal(listed("tokens")["role"], "operate")
+        equal([one for one in page.complaints() if "status of 409" not in one], [])
 
 
 if __name__ == "__main__":
