@@ -116,7 +116,7 @@ bool sane(const BatchResult& batch) {
     enough = sane(batch.of(World::kRoom), {{Count::kAcked, 50}}, {Fault::kCrash, Fault::kDrift}) &&
              enough;
   }
-  for (const World world : {World::kWorkers, World::kReceipts, World::kMixed}) {
+  for (const World world : {World::kWorkers, World::kReceipts, World::kMixed, World::kEdits}) {
     if (batch.of(world)[Count::kSeeds] >= 100)
       enough = sane(batch.of(world), {{Count::kAcked, 50}}, {Fault::kCrash}) && enough;
   }

@@ -13,7 +13,7 @@ sim_mqtt_sources = files('nodes/mqtt_client.cc', 'nodes/mqtt_links.cc', 'nodes/m
   'nodes/node_admin.cc', 'nodes/node_rules.cc', 'nodes/clones.cc')
 # A unit of their own, so that a change of one world compiles quickly.
 sim_world_sources = files('nodes/problems_world.cc', 'nodes/mixed_world.cc',
-  'nodes/rollback_world.cc',
+  'nodes/rollback_world.cc', 'nodes/edits_world.cc',
   'nodes/operator_requests.cc', 'nodes/clocks_world.cc', 'nodes/lifetimes.cc')
 case_sources = files('cases/broker_cases.cc', 'cases/cluster_cases.cc',
   'cases/install_cases.cc', 'cases/host_cases.cc', 'cases/delivery_channel_cases.cc',
@@ -31,7 +31,7 @@ sim_dependencies = [admin, range, route, landscape, kv_wire, broker, services, b
 sim_mqtt_lib = static_library('sim_mqtt', sim_mqtt_sources, include_directories: root,
   dependencies: [warm_unit, sim_dependencies])
 sim_worlds_lib = static_library('sim_worlds', sim_world_sources, include_directories: root,
-  link_with: sim_mqtt_lib, dependencies: [warm_unit, sim_dependencies])
+  link_with: sim_mqtt_lib, dependencies: [warm_unit, api, sim_dependencies])
 sim_lib = static_library('sim', sim_sources, include_directories: root,
   link_with: [sim_worlds_lib, sim_mqtt_lib], dependencies: [warm_unit, sim_dependencies])
 sim = executable('sim', files('main.cc'), include_directories: root, link_with: sim_lib,
@@ -42,8 +42,8 @@ test('sim cases', executable('sim_cases', files('cases/cases_test.cc'), case_sou
 # The same with guards that can be switched off: ./dev sabotage
 # In this order, the linker finds the libraries with guards first.
 sabotage_dependencies = [range_sabotage, tenant_sabotage, retain_sabotage, broker_sabotage,
-  services_sabotage, kv_wire, cluster_wire, admin, problems, session_testing, history_checker,
-  linearizable]
+  services_sabotage, kv_wire, cluster_wire, admin, api, problems, session_testing,
+  history_checker, linearizable]
 sabotage_cases = static_library('sabotage_cases', case_sources,
   dependencies: [warm_unit, sabotage_dependencies], build_by_default: false)
 sabotage = executable('sabotage',
@@ -85,6 +85,8 @@ sim_runs = {
   'mixed': ['--world mixed', 1, 30],
   'mixed of three': ['--world mixed --nodes 3', 1, 30],
   'clocks': ['--world clocks', 1, 40],
+  'edits': ['--world edits --nodes 3', 1, 8],
+  'careless edits': ['--world edits --nodes 3', 90000001, 4],
   'a wrong clock': ['--world mqtt --nodes 3', 600001, 20],
 }
 # Simulated time can wait, so these runs yield the CPU to tests with real nodes.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "tests/sim/nodes/clocks_world.h"
+#include "tests/sim/nodes/edits_world.h"
 #include "tests/sim/nodes/mixed_world.h"
 #include "tests/sim/nodes/mqtt_world.h"
 #include "tests/sim/nodes/problems_world.h"
@@ -55,7 +56,7 @@ bool has_rollbacks(const Case& one) {
 const char* name_of(World world) {
   static constexpr const char* kNames[kWorlds] = {
       "group",   "stores",  "mqtt",     "splits",   "kills", "members", "room",
-      "workers", "streams", "receipts", "problems", "mixed", "clocks"};
+      "workers", "streams", "receipts", "problems", "mixed", "clocks",  "edits"};
   return kNames[static_cast<std::size_t>(world)];
 }
 
@@ -77,6 +78,7 @@ Outcome run_case(const Case& one, bool loud) {
   if (one.world == World::kProblems) return run_problems({one.seed, one.nodes, one.less}, loud);
   if (one.world == World::kMixed) return run_mixed({one.seed, one.nodes, one.less}, loud);
   if (one.world == World::kClocks) return run_clocks({one.seed, one.nodes, one.less}, loud);
+  if (one.world == World::kEdits) return run_edits({one.seed, one.nodes, one.less}, loud);
   if (has_rollbacks(one)) return run_rollbacks(one.seed, loud);
   if (is_mqtt(one.world)) return run_mqtt(mqtt_options(one), loud);
   if (one.world == World::kGroup) return GroupWorld(group_options(one), loud).run();
@@ -91,6 +93,7 @@ std::string describe(const Case& one) {
   if (one.world == World::kProblems) return "lasting faults, and the list of problems";
   if (one.world == World::kMixed) return "a mix of features";
   if (one.world == World::kClocks) return "outages and wrong clocks";
+  if (one.world == World::kEdits) return "overlapping edits";
   if (has_rollbacks(one)) return "rollbacks and clones";
   if (is_mqtt(one.world)) return describe(mqtt_options(one));
   return one.world == World::kGroup ? describe(group_options(one)) : describe(store_options(one));

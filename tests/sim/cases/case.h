@@ -24,8 +24,9 @@ enum class World : std::uint8_t {
   kProblems,  ///< lasting faults, which the nodes must name (problems_world.h)
   kMixed,     ///< random sets of features, whose settings change (mixed_world.h)
   kClocks,    ///< outages and wrong clocks, and when things end (clocks_world.h)
+  kEdits,     ///< operators who edit the same objects at once (edits_world.h)
 };
-inline constexpr std::size_t kWorlds = 13;
+inline constexpr std::size_t kWorlds = 14;
 constexpr bool is_mqtt(World world) { return world >= World::kMqtt; }
 const char* name_of(World world);
 /// Looks up a world by name, and stores it in `world`. Returns false if the name is unknown.
