@@ -107,6 +107,18 @@ void set_profile(TenantOptions& tenant, const Setting& setting, std::vector<std:
   tenant.settings = TenantSettings(static_cast<TenantProfile>(found - kTenantProfiles));
 }
 
+std::vector<std::string> lines_of(const UserOptions& user) {
+  std::vector<std::string> lines;
+  for (const UserRow& row : kUserRows) {
+    const std::string key = std::string(row.name) + " = ";
+    if (row.text != nullptr && !(user.*(row.text)).empty())
+      lines.push_back(key + quoted(concealed(user.*(row.text), row.secret)));
+    if (row.list != nullptr && user.*(row.list))
+      lines.push_back(key + list_text(*(user.*(row.list))));
+  }
+  return lines;
+}
+
 }  // namespace
 
 bool is_tenant_key(std::string_view name) {
@@ -156,20 +168,17 @@ AccountTables::AccountTables(const Settings& settings, std::vector<std::string>&
             [](const TenantOptions& a, const TenantOptions& b) { return a.name < b.name; });
 }
 
+std::string inline_table_of(const UserOptions& user) {
+  std::string text = "{";
+  for (const std::string& line : lines_of(user)) text += (text.size() > 1 ? ", " : "") + line;
+  return text + "}";
+}
+
 std::string print_accounts(const Options& options) {
   std::string out;
   for (const UserOptions& user : options.users) {
     out.append("\n[[user]]  # ").append(user.place.text).append("\n");
-    for (const UserRow& row : kUserRows) {
-      if (row.text != nullptr && !(user.*(row.text)).empty()) {
-        out.append(row.name)
-            .append(" = ")
-            .append(quoted(concealed(user.*(row.text), row.secret)))
-            .append("\n");
-      } else if (row.list != nullptr && user.*(row.list)) {
-        out.append(row.name).append(" = ").append(list_text(*(user.*(row.list)))).append("\n");
-      }
-    }
+    for (const std::string& line : lines_of(user)) out.append(line).append("\n");
   }
   for (const TenantOptions& tenant : options.tenants) {
     const TenantSettings plain(tenant.settings.profile());

@@ -27,6 +27,8 @@ struct AccountTables {
   std::vector<TenantOptions> tenants;
 };
 
+/// The user as a TOML table on one line, with its password hash hidden.
+std::string inline_table_of(const UserOptions& user);
 /// Prints the users and tenants as TOML, with their password hashes hidden.
 std::string print_accounts(const Options& options);
 /// Returns the Markdown reference documentation for `[[user]]` and `[tenant.<name>]`.

@@ -16,8 +16,9 @@ std::string number_text(const Field& field) {
 
 std::string text_of(const Key& key, const Options& options, std::size_t listener, Secret secret) {
   Options defaults;  // Key::field changes nothing but by adding a table that is missing
-  Options& source =
-      listener < count_of(options, key.section) ? const_cast<Options&>(options) : defaults;
+  const bool exists = listener < count_of(options, key.section);
+  Options& source = exists ? const_cast<Options&>(options) : defaults;
+  if (!exists) listener = 0;
   const Field field = key.field(source, listener);
   if (secret == Secret::in_url && key.section == kSinkSection &&
       source.sinks[listener].type == SinkType::http) {  // the path of a webhook is a secret, too

@@ -11,10 +11,6 @@ namespace {
 
 using Kind = ListenerChange::Kind;
 
-std::string address_of(const Listener& one) {
-  return is_socket_path(one.bind) ? one.bind : one.bind + ":" + std::to_string(one.port);
-}
-
 /// True if the list `wanted` has all entries of `old`.
 bool extends(std::string_view wanted, std::string_view old) {
   return !old.empty() && std::ranges::all_of(words_of(old), [wanted](std::string_view word) {
@@ -22,8 +18,33 @@ bool extends(std::string_view wanted, std::string_view old) {
   });
 }
 
-/// True if `wanted` would admit the clients of `old` with the same identity and rights. A change of
-/// any key that is not named here closes them, which is the safe choice for a future key.
+/// Listeners with port 0 may have the same address, so the most similar ones are paired first.
+constexpr int kEqual = 4;
+int likeness(const Listener& old, const Listener& wanted) {
+  if (address_of(old) != address_of(wanted)) return 0;
+  return 1 + (old.protocol == wanted.protocol) + keeps_clients(old, wanted) + (old == wanted);
+}
+
+void compare(const Listener& old, ListenerChange& change) {
+  Options before;
+  Options after;
+  before.listeners = {old};
+  after.listeners = {change.listener};
+  for (const Key& key : keys()) {
+    if (key.section == kListenerSection && !has_same_value(key, before, after, 0))
+      change.keys.append(change.keys.empty() ? "" : ", ").append(key.name);
+  }
+  change.kind = old == change.listener ? Kind::kept : Kind::changed;
+  if (!keeps_clients(old, change.listener)) change.why_closed = kListenerChanged;
+}
+
+}  // namespace
+
+std::string address_of(const Listener& one) {
+  return is_socket_path(one.bind) ? one.bind : one.bind + ":" + std::to_string(one.port);
+}
+
+/// A change of a key that is not named here closes them, which is the safe choice for a future key.
 bool keeps_clients(Listener old, Listener wanted) {
   old.port = wanted.port;  // a unix socket ignores it
   old.backlog = wanted.backlog;
@@ -48,28 +69,6 @@ bool keeps_clients(Listener old, Listener wanted) {
     old.anonymous = wanted.anonymous;
   return old == wanted;
 }
-
-/// Listeners with port 0 may have the same address, so the most similar ones are paired first.
-constexpr int kEqual = 4;
-int likeness(const Listener& old, const Listener& wanted) {
-  if (address_of(old) != address_of(wanted)) return 0;
-  return 1 + (old.protocol == wanted.protocol) + keeps_clients(old, wanted) + (old == wanted);
-}
-
-void compare(const Listener& old, ListenerChange& change) {
-  Options before;
-  Options after;
-  before.listeners = {old};
-  after.listeners = {change.listener};
-  for (const Key& key : keys()) {
-    if (key.section == kListenerSection && !has_same_value(key, before, after, 0))
-      change.keys.append(change.keys.empty() ? "" : ", ").append(key.name);
-  }
-  change.kind = old == change.listener ? Kind::kept : Kind::changed;
-  if (!keeps_clients(old, change.listener)) change.why_closed = kListenerChanged;
-}
-
-}  // namespace
 
 std::string ListenerChange::text() const {
   const std::string what = " the listener " + address_of(listener);

@@ -30,6 +30,10 @@ struct ListenerChange {
   const char* why_closed = nullptr;  ///< null if its clients stay
 };
 
+std::string address_of(const Listener& one);
+/// True if `wanted` would admit the clients of `old` with the same identity and rights.
+bool keeps_clients(Listener old, Listener wanted);
+
 /// One entry for each wanted listener, in their order, and then one for each that is closed.
 std::vector<ListenerChange> listener_changes(const std::vector<Listener>& running,
                                              const std::vector<Listener>& wanted);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <ranges>
 #include <set>
 
 #include "config/accounts.h"
@@ -236,6 +237,8 @@ class Loader {
     const Field field = key->field(loaded_.options, setting.listener);
     if (assign(*key, field, setting.value)) {
       loaded_.origins[path_of(key->section, key->name, setting.listener)] = setting.origin;
+      if (std::holds_alternative<Untyped>(setting.value))
+        loaded_.options.given_keys.of[kOverridden].push_back(path_of(key->section, key->name, 0));
     } else {
       errors_.push_back(
           setting.origin + ": " + title(setting) + setting.name + " = " +
@@ -246,12 +249,12 @@ class Loader {
   }
 
   std::string data_dir() {
-    fill_in_name();
+    fill_in_name(loaded_.options.node.name);
     return loaded_.options.node.data_dir;
   }
 
   Result<Loaded> finish() {
-    fill_in_name();
+    fill_in_name(loaded_.options.node.name);
     // Rules between keys are checked only when each key is valid by itself.
     if (errors_.empty()) check_public_address();
     if (errors_.empty()) check_founding_level();
@@ -272,7 +275,7 @@ class Loader {
     return std::move(loaded_);
   }
 
-  Result<DefinitionsFile> definitions() {
+  Result<DefinitionsFile> definitions(const Running& running) {
     each_named_section(loaded_.options, [this](std::string_view section, const auto& tables) {
       std::set<std::string> names;
       for (std::size_t i = 0; i < tables.size(); ++i) {
@@ -292,23 +295,30 @@ class Loader {
       if (std::ranges::count(defaults_given(loaded_.options, id, definition), "paused") > 0)
         definition["paused"] = {"false"};
     }
-    std::set<std::string> others;
-    if (!loaded_.options.users.empty()) others.insert("[[user]]");
-    for (const auto& [path, origin] : loaded_.origins) {
-      const std::string section = path.substr(0, path.find_first_of(".["));
-      if (std::ranges::count(kDefinitionSections, section) == 0) others.insert(title_of(section));
-      if (section != "backup") continue;
-      if (std::ranges::count(keys_of(DefinitionKind::backup), path.substr(section.size() + 1),
-                             &Key::name) == 0)
-        others.insert(path);
-    }
-    std::string list;
-    for (const std::string& one : others) list += (list.empty() ? "" : ", ") + one;
     for (const auto& [id, definition] : all) sections_.insert(id.section());
-    return DefinitionsFile{std::move(all), sections_, list};
+    return with_own_parts({std::move(all), sections_}, running);
   }
 
  private:
+  DefinitionsFile with_own_parts(DefinitionsFile file, const Running& running) {
+    std::map<std::string, std::string> others;  // the section of each title
+    if (!loaded_.options.users.empty()) others["[[user]]"] = kUserSection;
+    for (const auto& [path, origin] : loaded_.origins) {
+      const std::string section = section_in(path);
+      if (is_own(path)) others[section == "backup" ? path : title_of(section)] = section;
+    }
+    if (others.empty()) return file;
+    for (const auto& one : others) file.left_out += (file.left_out.empty() ? "" : ", ") + one.first;
+    if (!loaded_.origins.contains("node.data_dir")) loaded_.options.node.data_dir = kDefaultDataDir;
+    fill_in_name(running.at_start.node.name);
+    file.own_changes = own_changes(running, loaded_.options);
+    if (others.contains("[node]") || others.contains("[[listener]]")) return file;
+    std::erase_if(file.own_changes, [&others](const std::string& line) {
+      return !std::ranges::contains(std::views::values(others), section_in(line));
+    });
+    return file;
+  }
+
   void note_given(const DefinitionId& id, std::string_view key) {
     loaded_.options.given_keys.of[id.path()].emplace_back(key);
   }
@@ -344,7 +354,7 @@ class Loader {
   }
 
   /// Replaces `{name}` by the node's name, so that all nodes can share one file.
-  void fill_in_name() {
+  void fill_in_name(const std::string& name) {
     Options& options = loaded_.options;
     std::vector<std::string*> texts = {&options.node.data_dir,
                                        &options.node.public_address,
@@ -362,8 +372,8 @@ class Loader {
     }
     for (std::string* text : texts) {
       for (std::size_t at = 0; (at = text->find(kNameMark, at)) != std::string::npos;
-           at += options.node.name.size()) {
-        text->replace(at, kNameMark.size(), options.node.name);
+           at += name.size()) {
+        text->replace(at, kNameMark.size(), name);
       }
     }
   }
@@ -624,10 +634,10 @@ Result<Loaded> load(const LoadRequest& request) {
   return loader.finish();
 }
 
-Result<DefinitionsFile> load_definitions(const ConfigFile& file) {
+Result<DefinitionsFile> load_definitions(const ConfigFile& file, const Running& running) {
   Loader loader;
   loader.file(file, true);
-  return loader.definitions();
+  return loader.definitions(running);
 }
 
 bool set_field(const Key& key, const Field& field, const DefinitionValue& value) {

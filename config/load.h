@@ -19,6 +19,7 @@
 #include "config/definition.h"
 #include "config/keys.h"
 #include "config/options.h"
+#include "config/own_settings.h"
 
 namespace skald::config {
 
@@ -61,10 +62,13 @@ Result<Loaded> load(const LoadRequest& request);
 struct DefinitionsFile {
   Definitions definitions;              ///< unlike other defaults, `paused = false` is kept
   std::set<std::string_view> sections;  ///< theirs, and those that are empty, as in `sink = []`
-  std::string left_out;                 ///< names the settings of a node that the file has, too
+  std::string left_out{};               ///< names the settings of a node that the file has, too
+  /// The own_changes() in those sections. With `[node]` or `[[listener]]` it is the whole file of a
+  /// node, so a missing section counts, too.
+  std::vector<std::string> own_changes{};
 };
 /// Checks each key only by itself.
-Result<DefinitionsFile> load_definitions(const ConfigFile& file);
+Result<DefinitionsFile> load_definitions(const ConfigFile& file, const Running& running);
 /// Writes `value` to the field if the key allows it.
 bool set_field(const Key& key, const Field& field, const DefinitionValue& value);
 

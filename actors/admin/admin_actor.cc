@@ -10,6 +10,7 @@
 #include "actors/process/log.h"
 #include "actors/process/logging.h"
 #include "mqtt/operations/admin/operations/admin_codec.h"
+#include "mqtt/setup/edits.h"
 #include "mqtt/state/dist/route_snapshot.h"
 
 namespace skald::actors {
@@ -53,6 +54,7 @@ Handlers AdminActor::make_handlers() {
           [this](JournalWritten done) {
             input([&] { dispatcher_->on_journal_written(done.is_stored); });
           },
+          [this](const setup::Edits& edits) { input([&] { dispatcher_->on_edits(edits); }); },
           [this](ApiAsked& asked) {
             const auto reply = [this, to = caf::actor_cast<caf::actor>(current_sender()),
                                 number = asked.number](admin::Answer answer) {

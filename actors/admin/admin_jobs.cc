@@ -53,7 +53,7 @@ void AdminJobs::run(admin::Executor::Kind kind, admin::OperatorCommand job) {
     });
   }
   if (job.command.is<admin::OpenConsole>()) return open_console(reply);
-  if (!node_.reloads.ask([reply](const admin::ReloadOutcome& outcome) { reply(outcome.answer()); }))
+  if (!node_.reloads.ask({std::move(job.command), reply}))
     reply(admin::Refused{"too many reloads are waiting; try again later"});
 }
 

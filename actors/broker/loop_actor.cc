@@ -279,7 +279,10 @@ void LoopActor::send_all(broker::Ready ready) {
     send_to(to, std::move(evicted));
   }
   for (const Notice& notice : ready.notices) log_notice(notice);
-  if (ready.file_outcome) node_.file_outcome.publish(ready.file_outcome);
+  if (ready.file_outcome) {
+    send_to(node_.admin, broker_.file_edits().take_edits());  // before a reload is answered
+    node_.file_outcome.publish(ready.file_outcome);
+  }
   if (ready.feed) send(caf::actor_cast<caf::actor>(ctrl()), FeedMore{});
   if (ready.watch_throttle && !evtimer_pending(throttle_event_, nullptr)) {
     const timeval period{0, inbox::InsertThrottle::kTickUs};

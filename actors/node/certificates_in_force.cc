@@ -27,8 +27,9 @@ Status CertificatesInForce::begin() {
   return {};
 }
 
-Result<std::vector<std::string>> CertificatesInForce::renew(const config::Options& wanted) {
-  refused_.clear();
+Result<std::vector<std::string>> CertificatesInForce::renew(const config::Options& wanted,
+                                                            bool only_checks) {
+  if (!only_checks) refused_.clear();
   auto of_listeners = node_.listeners.read(wanted.listeners);
   if (!of_listeners) return of_listeners.error();
   if (Status checked = net::check_outgoing_keys(wanted); !checked) return checked.error();
@@ -37,9 +38,10 @@ Result<std::vector<std::string>> CertificatesInForce::renew(const config::Option
   std::vector<net::Expiry> read = of_cluster->expiries;
   for (const auto& step : *of_listeners) read.append_range(step.certificates.expiries);
   if (std::string why = node::reload_refusal(in_force(), read, machine_s()); !why.empty()) {
-    refused_ = std::move(read);
+    if (!only_checks) refused_ = std::move(read);
     return Error{std::move(why)};
   }
+  if (only_checks) return std::vector<std::string>();
   if (Status bound = node_.listeners.bind(*of_listeners); !bound) return bound.error();
   std::vector<std::string> changes = node_.listeners.use(std::move(*of_listeners));
   of_cluster_ = std::move(*of_cluster);

@@ -27,8 +27,8 @@ class CertificatesInForce {
   Status begin();
   /// Takes the wanted listeners and reloads the certificates, either all or none; see
   /// node::reload_refusal(). Returns the lines of net::Listeners::use(). Requires: in a cluster,
-  /// the network is open.
-  Result<std::vector<std::string>> renew(const config::Options& wanted);
+  /// the network is open. If it `only_checks`, it binds no port and changes nothing.
+  Result<std::vector<std::string>> renew(const config::Options& wanted, bool only_checks = false);
   /// True, once, when the files that the last renew() has refused for their dates can be used.
   bool take_retry();
   /// Warns of certificates and revocation lists that expire soon. Call it often.

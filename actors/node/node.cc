@@ -57,6 +57,7 @@
 #include "mqtt/access/auth/load_directory.h"
 #include "mqtt/access/tenant/free_disk.h"
 #include "mqtt/node/lifecycle.h"
+#include "mqtt/operations/admin/file_reads.h"
 #include "mqtt/operations/admin/health.h"
 #include "mqtt/operations/problems/watch.h"
 #include "mqtt/state/journal/buffer.h"
@@ -141,9 +142,18 @@ class Node {
     return await_service();
   }
 
-  /// True if an operator has asked for a reload, or a file has changed.
-  bool wants_reload() {
+  /// True if an operator has asked for a reload, or a file has changed. It answers ReadFiles.
+  bool wants_reload(const Reload& read) {
     reload_requesters_ = state_.reloads.take_requesters();
+    std::erase_if(reload_requesters_, [&](const ReloadStatus::Requester& one) {
+      const auto* plan = one.command.get_if<admin::ReadFiles>();
+      if (plan == nullptr) return false;
+      if (!plan->is_dry_run) watched_.note();  // an edit that the operator declines must wait
+      const Result<admin::FilesRead> files = check_files(read);
+      if (!files && !plan->is_dry_run) return false;  // the reload reports it
+      one.reply(files ? admin::Answer(*files) : admin::Refused{files.error().message});
+      return true;
+    });
     if (!reload_requesters_.empty() || certificates_.take_retry()) return true;
     if (!state_.options.node.watch_files) return false;
     const std::string file = watched_.changed(Clock::monotonic_us());
@@ -159,7 +169,7 @@ class Node {
             ? *outcome
             : ReloadStatus::Outcome{state_.reloads.outcome().digests, outcome.error().message, {}});
     for (const auto& requester : std::exchange(reload_requesters_, {}))
-      requester(state_.reloads.outcome());
+      requester.reply(state_.reloads.outcome().answer());
   }
 
   /// Starts disconnecting the clients before a stop. has_left() returns true when that is done.
@@ -240,6 +250,16 @@ class Node {
   }
 
  private:
+  Result<admin::FilesRead> check_files(const Reload& read) {
+    const auto config = read();
+    if (!config) return config.error();
+    const auto users = load_users(config->options);
+    if (!users) return users.error();
+    if (const auto sound = certificates_.renew(config->options, true); !sound) return sound.error();
+    return admin::FilesRead{config->options, *users, state_.author(), *digests_of(*config),
+                            *state_.reloads.outcome().digests};
+  }
+
   /// Applies the reloaded settings, except those that need a restart. On an error, nothing changes.
   /// Returns once the settings are in effect on the whole node.
   Result<ReloadStatus::Outcome> take_files(const Reload& read) {
@@ -701,7 +721,7 @@ Status serve(Node& node, const Reload& reload, ServiceManager& manager) {
     }
     if (signal == SIGHUP && is_leaving) {
       reopen_log();
-    } else if (signal == SIGHUP || (signal == 0 && !is_leaving && node.wants_reload())) {
+    } else if (signal == SIGHUP || (signal == 0 && !is_leaving && node.wants_reload(reload))) {
       manager.reloading();
       reopen_log();
       node.reload(reload);

@@ -19,11 +19,12 @@ class ReloadStatus {
   static constexpr std::size_t kRequestersMax = 64;
 
   using Outcome = admin::ReloadOutcome;
-  /// A callback that gets the outcome of a reload. It runs on the main thread.
-  using Requester = std::function<void(const Outcome&)>;
+  struct Requester {
+    admin::Question command;                   ///< ReloadFiles or ReadFiles
+    std::function<void(admin::Answer)> reply;  ///< runs on the main thread
+  };
 
-  /// Requests a reload, after which `requester` is called. Returns false if kRequestersMax
-  /// requesters are already waiting.
+  /// Returns false if kRequestersMax requesters are already waiting.
   bool ask(Requester requester) {
     const std::lock_guard lock(mutex_);
     if (requesters_.size() == kRequestersMax) return false;

@@ -1,6 +1,7 @@
 #include "mqtt/setup/in_force.h"
 
 #include "mqtt/connectors/bridge/former_topics.h"
+#include "mqtt/setup/edits.h"
 #include "mqtt/setup/secrets.h"
 
 namespace skald::setup {
@@ -12,14 +13,12 @@ Definitions after_edits(const File& file, const records::Table& table, const Aut
   Definitions all;
   for (const Kind kind : {Kind::tenant, Kind::sink, Kind::bridge, Kind::backup})
     all.merge(all_of(table, kind));
-  const auto take = [&](const Id& id, const State& said) {
-    if (!is_obeyed_by_nodes(id)) return;
+  for (const auto& [id, said] : edited_in(file, table, author)) {
+    if (!is_obeyed_by_nodes(id)) continue;
     const Result<Merged> merged = merge(id, said, find(table, id), origin_in(table, id), author,
                                         file.only_implies(id), file.defaults_of(id));
     if (merged) merged->state ? void(all[id] = *merged->state) : void(all.erase(id));
-  };
-  for (const auto& [id, said] : file.definitions) take(id, said);
-  for (const Id& id : removed_from(file, table, author.node)) take(id, {});
+  }
   return all;
 }
 

@@ -1,5 +1,5 @@
-setup_sources = files('file.cc', 'in_force.cc', 'merge.cc', 'plan.cc', 'rules_in_force.cc',
-  'secrets.cc', 'stored.cc',
+setup_sources = files('edits.cc', 'file.cc', 'in_force.cc', 'merge.cc', 'plan.cc',
+  'rules_in_force.cc', 'secrets.cc', 'stored.cc',
   'tuned_limits.cc')
 setup_dependencies = [config, records, auth, sink, tenant]
 setup_lib = static_library('skald_setup', setup_sources,

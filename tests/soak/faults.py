@@ -131,4 +131,4 @@ class Faults:
         self.apply()
         self.machines.write_files("")
         for index in NODES:
-            self.machines.ctl("reload", index=index)
+            self.machines.ctl("reload", "--yes", index=index)

@@ -31,10 +31,13 @@ const setup::State* DeclaredStates::find(const setup::Id& id) {
   return nullptr;
 }
 
-void DeclaredStates::write(const setup::Id& id, const config::Options& wanted) {
+void DeclaredStates::write(const setup::Id& id, const config::Options& wanted,
+                           std::function<void()> on_success) {
   Known& known = known_.at(id);
   known.is_busy = true;
-  const auto told = [this, id, &known](const Result<std::string>& result) {
+  const auto told = [this, id, &known,
+                     on_success = std::move(on_success)](const Result<std::string>& result) {
+    if (result) on_success();
     if (result) loop_.ready.notices.push_back({Notice::Level::info, *result});
     known = {.retry_ms = route_of(id) == known.route ? loop_.now_ms + kRetryMs : 0};
     const bool is_refused = !result && known.retry_ms != 0;

@@ -23,7 +23,8 @@ class DeclaredStates {
   /// Null while the range is asked. Requires: the node has its serve lease.
   const setup::State* find(const setup::Id& id);
   /// Has no effect if the definition is no longer what find() has returned. `wanted` has one table.
-  void write(const setup::Id& id, const config::Options& wanted);
+  void write(
+      const setup::Id& id, const config::Options& wanted, std::function<void()> on_success = [] {});
   /// Why the last write has failed; empty if it has not.
   std::string refusal_of(const setup::Id& id) const;
   /// True if one that was read has changed since.

@@ -25,6 +25,7 @@ setup::Id id_of(const config::QueueOptions& queue) {
 
 void FileEdits::set(setup::FileRef file) {
   if (file == file_) return;
+  if (file_ && loop_.index == 0) edits_.own.append_range(setup::own_edits(*file_, *file));
   file_ = std::move(file);
   skipped_.clear();
   states_.forget();
@@ -79,6 +80,8 @@ void FileEdits::tick() {
 
 void FileEdits::on_stored(bool is_stored) {
   is_storing_ = false;
+  if (is_stored) edits_.steps.append_range(storing_);
+  storing_.clear();
   is_due_ |= is_stored || records::version_of(table()) != version_;
 }
 
@@ -148,11 +151,14 @@ void FileEdits::merge(const setup::Id& id, const setup::State& said, Pass& pass)
     const std::string& why = merged.error().message;
     return pass.outcome.conflicts.push_back({id.title(), why.substr(id.title().size() + 2), true});
   }
+  const setup::Step step = setup::step_of(id, *present, *merged);
   // The edit is remembered only when its range has it.
-  if (id.holds_messages() && merged->state != *present) {
+  if (id.holds_messages() && step.changes()) {
     await(id, pass);
-    return states_.write(id, config::options_with(id, *merged->state));
+    return states_.write(id, config::options_with(id, *step.after),
+                         [this, step] { edits_.steps.push_back(step); });
   }
+  if (step.changes()) storing_.push_back(step);
   if (said && merged->has_edit && merged->origin.revision == origin.revision) skipped_.insert(id);
   if (said && origin.revision == 0) skipped_.insert(id);
   if (!said && merged->state) {

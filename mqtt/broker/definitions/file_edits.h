@@ -7,11 +7,12 @@
 #pragma once
 
 #include <set>
+#include <utility>
 
 #include "mqtt/access/auth/owner_listing.h"
 #include "mqtt/broker/definitions/bridge_sessions.h"
 #include "mqtt/broker/definitions/declared_states.h"
-#include "mqtt/setup/merge.h"
+#include "mqtt/setup/edits.h"
 
 namespace skald::broker {
 
@@ -34,6 +35,8 @@ class FileEdits {
   /// True at startup while the file's edits are under way, so that no publish misses a new queue
   /// or bridge.
   bool holds_clients();
+  /// The edits that have taken effect, for the journal. Call it for each Ready::file_outcome.
+  setup::Edits take_edits() { return std::exchange(edits_, {}); }
 
  private:
   /// The result of one comparison.
@@ -58,6 +61,8 @@ class FileEdits {
   DeclaredStates states_;
   BridgeSessions& bridges_;
   setup::FileRef file_;
+  std::vector<setup::Step> storing_;  // the steps of Ready::records
+  setup::Edits edits_;
   auth::OwnerListing owners_;
   bool forgets_owners_ = false;  // its pass drops the listings of former members
   std::set<setup::Id> skipped_;  // whose edits in this file have conflicted

@@ -7,7 +7,8 @@
 #include <vector>
 
 #include "mqtt/operations/admin/node.h"
-#include "mqtt/operations/admin/operations/question.h"
+#include "mqtt/operations/admin/operations/plan.h"
+#include "mqtt/setup/edits.h"
 #include "mqtt/state/journal/buffer.h"
 
 namespace skald::admin {
@@ -24,11 +25,17 @@ class AuditLog {
                                         const std::string& tenant);
   /// A command with effects is recorded by those, and any other request by its parameters.
   void outcome(journal::Event request, const Answer& answer);
+  /// Records the edits of the node's files that have taken effect.
+  void edits(const setup::Edits& edits);
 
  private:
+  void add(const journal::Event& request, const std::vector<Difference>& effects);
+
   const Node& node_;
   journal::Buffer& entries_;
   std::vector<std::string>& lines_;
+  int reloads_ = 0;               // the commands that are under way
+  std::vector<Difference> held_;  // the edits of that time, which their plans may have, too
 };
 
 }  // namespace skald::admin

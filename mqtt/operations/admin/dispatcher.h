@@ -42,6 +42,8 @@ class Dispatcher {
   void take(ClusterInfo info) { status_.take(std::move(info)); }
   void take(RangesInfo info) { status_.take(std::move(info)); }
   void on_journal_written(bool is_stored);
+  /// Takes those of broker::FileEdits.
+  void on_edits(const setup::Edits& edits) { audit_.edits(edits); }
   void on_frame(NodeId from, std::string_view frame);
   void on_peer(NodeId node, bool is_connected) { calls_.on_peer(node, is_connected); }
   void not_sent(NodeId to) { calls_.not_sent(to); }

@@ -15,7 +15,7 @@ admin_units = {
     'set_up_commands.cc', 'set_up_room.cc', 'statistics.cc', 'stats.cc', 'status_rounds.cc',
     'sys_topics.cc', 'tenant_limits.cc',
     'steps.cc', 'plans/client_plans.cc', 'plans/message_plans.cc', 'plans/node_plans.cc',
-    'plans/plans.cc', 'plans/queue_plans.cc',
+    'plans/plans.cc', 'plans/queue_plans.cc', 'plans/reload_plan.cc',
     'shared_users.cc', 'trial/rights_change.cc',
     'trial/trial_part.cc')],
 }

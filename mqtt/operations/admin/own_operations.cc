@@ -80,8 +80,7 @@ Async<Answer> handle(const UnmuteProblem& command, Context& context) {
 // -- maintenance
 
 Async<Answer> handle(const ReloadFiles& command, Context& context) {
-  if (context.node.state().is_leaving) co_return Error{"this node is stopping"};
-  co_return co_await context.call({Executor::process}, command);
+  return context.call({Executor::process}, command);
 }
 
 Async<Answer> handle(const OpenConsole& command, Context& context) {

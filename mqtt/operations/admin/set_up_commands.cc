@@ -117,6 +117,10 @@ class SetUpRun {
     co_await compare(diff);
     for (const auto& [tenant, line] : kept_limits_)
       answer_.differences.push_back({"tenant", {}, tenant, "keep", {line}});
+    if (!wanted_->own_changes.empty()) {
+      answer_.differences.push_back(effect_of(wanted_->own_changes, node_));
+      if (!diff.compares_secrets) answer_.differences.back().keys.clear();
+    }
     co_return std::move(answer_);
   }
 
@@ -200,13 +204,15 @@ class SetUpRun {
             "without the role operate, toml may exceed the present set-up by at most 4 MiB, and by "
             "50000 of the signs = , . [ and {"};
       }
-      wanted_ = config::load_definitions({diff.file, diff.toml});
+      wanted_ = config::load_definitions(
+          {diff.file, diff.toml},
+          {node_.options(), node_.rules()->file->options, diff.compares_secrets});
       return wanted_ ? Status() : wanted_.error();
     });
     if (!reads_first) co_await read(true);
     std::vector<setup::Id> pruned;
     co_await context_.compute([&] {
-      note_spared(diff.prune);
+      note_spared(diff);
       setup::Definitions& wanted = wanted_->definitions;
       if (!diff.compares_secrets) setup::hide_secrets(present_, wanted, answer_.notes);
       setup::keep_pauses(wanted, present_.definitions, answer_.notes);
@@ -217,12 +223,20 @@ class SetUpRun {
     co_return co_await plan(wanted_->definitions, pruned);
   }
 
-  void note_spared(bool prunes) {
+  void note_spared(const DiffSetUp& diff) {
     if (!wanted_->left_out.empty())
       answer_.notes.push_back("left out, because each node has its own: " + wanted_->left_out);
+    if (!wanted_->left_out.empty() && !diff.compares_secrets)
+      answer_.notes.emplace_back("not compared without the role operate: the node's own secrets");
+    std::vector<std::string> keys;
+    for (const std::string& line : wanted_->own_changes)
+      keys.push_back(line.substr(0, line.find(" = ")));
+    if (!keys.empty())
+      answer_.notes.push_back("differs from this node, and was not tried: " +
+                              absl::StrJoin(keys, ", "));
     std::set<std::string_view> spared;
     for (const auto& [id, one] : present_.definitions) {
-      if (prunes && !wanted_->sections.contains(id.section())) spared.insert(id.section());
+      if (diff.prune && !wanted_->sections.contains(id.section())) spared.insert(id.section());
     }
     if (!spared.empty())
       answer_.notes.push_back(

@@ -260,6 +260,10 @@ Difference effect_of(const setup::Step& step) {
   return {std::string(step.id.section()), step.id.tenant, step.id.name, action, step.lines()};
 }
 
+Difference effect_of(std::vector<std::string> own, const Node& node) {
+  return {"node", {}, node.options().node.name, "reload", std::move(own)};
+}
+
 Async<Differences> plan_steps(const std::vector<setup::Step>& steps, const Context& context,
                               const Declared& known) {
   Risks risks;

@@ -10,6 +10,8 @@ namespace skald::admin {
 
 /// Without its loss.
 Difference effect_of(const setup::Step& step);
+/// For the lines of config::own_changes().
+Difference effect_of(std::vector<std::string> own, const Node& node);
 
 /// Gives an effect for each step that changes something, with its loss and the findings of the
 /// trial. It looks up the content of a queue or stream unless `known` has it.

@@ -14,6 +14,7 @@
 #include "tests/sim/nodes/mqtt_node.h"
 #include "tests/sim/nodes/mqtt_node_parts.h"
 #include "tests/sim/nodes/mqtt_socket.h"
+#include "tests/sim/nodes/node_admin.h"
 #include "tests/sim/nodes/store_shell.h"
 
 namespace skald::sim {
@@ -191,7 +192,11 @@ void MqttNode::carry_out(Loop& loop) {
       service.sessions()->previous_gone(evicted);
     });
   }
-  if (ready.file_outcome) file_outcome = ready.file_outcome;
+  if (ready.file_outcome) {
+    file_outcome = ready.file_outcome;
+    const setup::Edits edits = loop.broker->file_edits().take_edits();
+    if (admin_) admin_->tell([edits](admin::Dispatcher& to) { to.on_edits(edits); });
+  }
   if (!ready.records.empty()) {
     call_store(
         StoreKind::dist, [this, epochs = epochs_, changes = ready.records](stores::Service& dist) {

@@ -457,6 +457,7 @@ class MqttNode final : private broker::Shared {
   void take_files(Files files);
   void follow_records();
   void tell_rules();
+  void look_at_files(bool is_dry_run, const admin::Reply& reply);
   void reload(const admin::Reply& reply);
   void await_edits(Micros until, const admin::Reply& reply);
   void verify(broker::Ready& ready);

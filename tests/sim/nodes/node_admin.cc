@@ -4,6 +4,7 @@
 #include "mqtt/broker/streams/journal_calls.h"
 #include "mqtt/node/stores/record_writer.h"
 #include "mqtt/operations/admin/cluster_commands.h"
+#include "mqtt/operations/admin/file_reads.h"
 #include "mqtt/operations/admin/login_trial.h"
 #include "mqtt/operations/admin/loop/loop_queries.h"
 #include "mqtt/operations/admin/operations/admin_codec.h"
@@ -211,6 +212,8 @@ void MqttNode::Admin::run(admin::Executor by, const admin::OperatorCommand& want
       command.get<admin::Offloaded>().work();
       return reply(admin::Done{});
     case admin::Executor::process:
+      if (const auto* read = command.get_if<admin::ReadFiles>())
+        return node_.look_at_files(read->is_dry_run, reply);
       return command.is<admin::ReloadFiles>() ? node_.reload(reply) : reply(kNoProcess);
   }
 }

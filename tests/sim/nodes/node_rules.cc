@@ -4,6 +4,7 @@
 #include "config/listener_changes.h"
 #include "kv/timing.h"
 #include "mqtt/broker/loop/login_options.h"
+#include "mqtt/operations/admin/file_reads.h"
 #include "tests/sim/nodes/mqtt_node_parts.h"
 #include "tests/sim/nodes/node_control.h"
 
@@ -65,6 +66,12 @@ void MqttNode::tell_rules() {
     tell(loop->index,
          [users = users_, options](broker::Broker& broker) { broker.on_rules(users, *options); });
   }
+}
+
+void MqttNode::look_at_files(bool is_dry_run, const admin::Reply& reply) {
+  const Result<Files> files = read_files ? read_files() : Files{file_->options, users_};
+  if (files) return reply(admin::FilesRead{files->options, files->users, author()});
+  is_dry_run ? reply(admin::Refused{files.error().message}) : reload(reply);
 }
 
 void MqttNode::reload(const admin::Reply& reply) {

@@ -40,7 +40,7 @@ class Site(Cluster):
     def reload(self, more="", entries=()):
         self.write(more, entries)
         for config in self.configs:
-            ctl(config.data, "reload")
+            ctl(config.data, "reload", "--yes")
 
     def ctl(self, *arguments, **options):
         return ctl(self.data(-1), *arguments, **options)

@@ -310,7 +310,7 @@ def scene_of_files():
 
         def change(more):
             config.write(preamble=usual + more)
-            run("ctl", "--data", config.data, "reload")
+            run("ctl", "--data", config.data, "reload", "--yes")
         backup = '[backup]\ninterval_s = 60\ndirectory = "%s"\n'
         role = '[[role]]\nname = "r"\nrules = ["deny all #"]\n'
         site.ctl("role", "set", "r", "allow all #")

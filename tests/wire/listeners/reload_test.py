@@ -25,7 +25,7 @@ def table(port, rest="", bind="127.0.0.1"):
 
 def reload(node, config, **options):
     write_file(node.config, config)
-    return ctl(node.data, "reload", **options).strip()
+    return ctl(node.data, "reload", "--yes", **options).strip()
 
 
 def logged_in(node, client):

@@ -24,7 +24,7 @@ class SetUpSite(Site):
 
     def reload_one(self, index, more, fails=False):
         self.edit(index, more)
-        return ctl(self.data(index), "reload", fails=fails)
+        return ctl(self.data(index), "reload", "--yes", fails=fails)
 
     def restart(self, index, more, *arguments):
         self.nodes[index].stop()

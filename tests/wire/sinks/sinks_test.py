@@ -221,7 +221,7 @@ def test_a_reload_ends_and_starts_it_and_no_client_takes_its_messages():
         node.until(state="running")
         equal(threads(), 1)
         node.config.write(preamble=node.more)
-        node.ctl("reload")
+        node.ctl("reload", "--yes")
         equal(threads(), 0)
         node.wait_for_log("undeclare sink:out")
         check("SINK" not in node.ctl("status"), "without sinks, status asks no other node")

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "config/listener_changes.h"
 #include "mqtt/broker/connections/connection.h"
 #include "mqtt/broker/connections/connections.h"
 #include "mqtt/broker/loop/changed_filter.h"
@@ -25,9 +26,15 @@ std::string as_judged(broker::Broker& broker, std::string_view tenant, const std
   return broker::with_present_filter(broker.dispatch(), tenant, filter);
 }
 
-void try_connection(broker::Broker& broker, const broker::Connection& connection, TrialPart& part) {
+void try_connection(broker::Broker& broker, const broker::Connection& connection,
+                    const TryOnTraffic& question, TrialPart& part) {
   const session::Session& session = connection.session();
   if (connection.closed || session.state() != session::Session::State::connected) return;
+  for (const config::Listener& one : question.listeners) {
+    const config::Listener* own = connection.peer().listener;
+    if (own != nullptr && config::keeps_clients(*own, one) && address_of(*own) == address_of(one))
+      part.add(Finding::kClosed, {{"listener " + address_of(one)}}, 1);
+  }
   const RightsChange change =
       part.change_of(*connection.identity(), session.client_id(),
                      connection.peer().anonymous != config::Anonymous::standard);
@@ -50,11 +57,12 @@ void try_connection(broker::Broker& broker, const broker::Connection& connection
 }
 
 /// Goes backwards, as LoopQueries::each() does. Returns where to resume; empty at the end.
-std::string try_connections(broker::Broker& broker, TrialPart& part) {
+std::string try_connections(broker::Broker& broker, const TryOnTraffic& question, TrialPart& part) {
   broker::Connections& all = broker.connections();
   std::size_t left =
       std::min<std::size_t>(all.size(), std::strtoull(part.position().c_str(), nullptr, 10));
-  for (; left > 0 && part.has_room(); part.spend()) try_connection(broker, all.at(--left), part);
+  for (; left > 0 && part.has_room(); part.spend())
+    try_connection(broker, all.at(--left), question, part);
   return left == 0 ? "" : std::to_string(left);
 }
 
@@ -115,9 +123,10 @@ Part trial_on(broker::Broker& broker, const Node& node, const TryOnTraffic& ques
               const std::string& resume) {
   TrialPart part(question, node, resume);
   if (!part.position().empty() && !part.position().starts_with(kAtSamples))
-    return part.finish(try_connections(broker, part));
+    return part.finish(try_connections(broker, question, part));
   std::string next = try_samples(broker.traffic(), question, part);
-  if (next.empty() && !question.keys.empty()) next = std::to_string(broker.connections().size());
+  if (next.empty() && !(question.keys.empty() && question.listeners.empty()))
+    next = std::to_string(broker.connections().size());
   return part.finish(next);
 }
 

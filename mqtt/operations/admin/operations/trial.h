@@ -72,6 +72,8 @@ struct TryOnTraffic {
   std::vector<std::string> tenants{};
   std::vector<std::string> old_filters{};
   std::vector<std::string> new_filters{};
+  /// The listeners whose clients would be closed. No parameter, so only the asked node gets them.
+  std::vector<config::Listener> listeners{};
 
   /// Ignores a change that touches no role and no filter, and a new definition. Requires: both
   /// definitions are valid.
@@ -80,7 +82,7 @@ struct TryOnTraffic {
   /// Ignores all but the changes of roles, and of the roles and client ids of users, that `present`
   /// has; and the first role or user, which affect the clients that have none.
   void add(const records::Changes& changes, const auth::Directory& present);
-  bool empty() const { return keys.empty() && subjects.empty(); }
+  bool empty() const { return keys.empty() && subjects.empty() && listeners.empty(); }
 
   Parameters parameters();
   Status check() const;

@@ -97,13 +97,6 @@ Plan plan(const UnmuteProblem& command, const Context&) {
   co_return only(of_problems(command, "unmute"));
 }
 
-Plan plan(const ReloadFiles&, const Context& context) {
-  const Differences plan{{of_own_node("reload", context)},
-                         {"its files are not read yet; `skald node --check` checks them, and "
-                          "`diff FILE` tries their definitions"}};
-  co_return plan;
-}
-
 Plan plan(const SetLogLevel& command, const Context& context) {
   Difference effect = of_own_node("change", context);
   effect.keys = {"log level = " + config::quoted(command.level)};

@@ -42,12 +42,14 @@ Plan plan(const PurgeStream& command, const Context& context);
 Plan plan(const DeleteStream& command, const Context& context);
 Plan plan(const SinkCommand& command, const Context& context);
 
+// reload_plan.cc
+Plan plan(const ReloadFiles& command, const Context& context);
+
 // node_plans.cc
 /// Gives LevelMayRise, or the answer to a command that raises nothing.
 Async<Answer> judge_level(const RaiseLevel& command, const Context& context);
 Plan plan(const MuteProblem& command, const Context& context);
 Plan plan(const UnmuteProblem& command, const Context& context);
-Plan plan(const ReloadFiles& command, const Context& context);
 Plan plan(const SetLogLevel& command, const Context& context);
 Plan plan(const DrainNode& command, const Context& context);
 Plan plan(const RemoveNode& command, const Context& context);

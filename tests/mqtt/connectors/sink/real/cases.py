@@ -39,7 +39,7 @@ class Sinking(Node):
 
     def change(self, **keys):
         self.config.write(preamble=self.more + sink_table(self.target, **keys))
-        self.ctl("reload")
+        self.ctl("reload", "--yes")
 
     def sink(self):
         return seen(self.config.data)
