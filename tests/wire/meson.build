@@ -51,7 +51,8 @@ wire_tests = {
   'sinks': ['sinks_test', 'quoted_payloads_test', 'rules_test', 'sparkplug_test', 'backfill_test',
     'times_test',
             'kept_test'],
-  'setup': ['files_test', 'apply_test', 'live_changes_test', 'bridge_changes_test'],
+  'setup': ['files_test', 'apply_test', 'live_changes_test', 'bridge_changes_test',
+            'reload_plan_test'],
   'migration': ['import_test', 'import_database_test', 'dynamic_security_test', 'emqx_users_test'],
 }
 slow_disk = shared_module('slow_disk', 'storage/slow_disk.cc', name_prefix: '',
