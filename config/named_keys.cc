@@ -144,7 +144,7 @@ constexpr Key kNamedKeys[] = {
   {"stream", "tenant", in_stream<&StreamOptions::tenant>, 0, 64, "",
    "tenant of its publishers and readers; empty = the default tenant", {}, kReload},
   {"stream", "filter", in_stream<&StreamOptions::filter>, 0, kMaxQueueFilterBytes, "",
-   "topic filter of the messages that it keeps", {}, kReload},
+   "topic filter of the messages that it keeps, such as sensors/#", {}, kReload},
   {"stream", "max_bytes", in_stream<&StreamOptions::max_bytes>, kMinQueueBytes, kMaxStreamBytes,
    "bytes", "size of all partitions, beyond which the largest ones erase their oldest messages",
    {}, kReload},

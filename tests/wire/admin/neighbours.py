@@ -28,6 +28,7 @@ CONFINED = {
     "subscribe": {"id": "away", "filter": "more"},
     "unsubscribe": {"id": "away", "filter": "news/#"},
     "declare": {"name": "jobs", "max_age_s": 3600, "dead_letters": "mine"},
+    "queue-set": {"name": "jobs", "prefetch": 5},
     "drop": {"name": "jobs", "number": 1}, "reject": {"name": "jobs", "number": 2},
     "retry": {"name": "mine", "number": 1}, "requeue": {"name": "jobs"},
     "purge": {"name": "jobs"}, "undeclare": {"name": "jobs"},

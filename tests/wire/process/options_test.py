@@ -80,7 +80,7 @@ ALWAYS = {
            "--max-bytes --max-age-s --when-full --max-deliveries --dead-letters --topics "
            "--since --until --newest-first --stream --format --replay-rate --partitions "
            "--key-levels --id --expiry-s --wait --expires --certificate --access-token --keep-old "
-           "--until-end --keys --command --timeout "
+           "--until-end --keys --seen --command --timeout "
            "--utf8 --encoding --message-expiry-s --content-type --response-topic "
            "--correlation-data --user-property --last --contains --kind --for "
            "--here --roles --role --client-id --reason --live --by --listener --deleted --forget",
