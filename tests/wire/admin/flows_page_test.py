@@ -225,7 +225,8 @@ def test_a_form_with_an_older_view_undoes_nothing():
         check(listed("bans")["until_ms"] > 0, "the second click shortens the ban")
         clients = [broker.client(name) for name in "ab"]
         open_form("bans", "Add ban")
-        send_form("dialog", "closes 2 connections", "again to go on", kind="address", name="127.0.0.1")
+        send_form("dialog", "closes 2 connections", "again to go on", kind="address",
+                  name="127.0.0.1")
         equal(len(broker.ask("bans")["bans"]), 1)
         send_form("dialog")
         clients[0].expect_end(0x98)
