@@ -1,5 +1,6 @@
 #include "actors/admin/admin_jobs.h"
 
+#include <caf/actor_cast.hpp>
 #include <utility>
 
 #include "actors/loop/envelope.h"

@@ -1,4 +1,4 @@
-// Async<T>: a coroutine that gives a T or fails with an Error. An operation of several steps is one.
+// Async<T>: a coroutine that gives a T or fails with an Error, for operations of several steps.
 //
 // `co_await` of an Async, a Result or a Status gives its value. If that has failed, the awaiting
 // coroutine fails with the same error. attempt() keeps it going.

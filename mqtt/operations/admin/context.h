@@ -42,7 +42,7 @@ struct Shared {
 Async<Answer> answer_from(absl::FunctionRef<void(Reply)> begin);
 
 struct Context {
-  static constexpr std::uint64_t kPatienceUs = 5'000'000;
+  static constexpr std::uint64_t kTimeoutUs = 5'000'000;
 
   const Node& node;
   Shared& shared;
@@ -78,8 +78,8 @@ struct Context {
   Async<> offload(Executor::Kind to, absl::FunctionRef<Status()> work) const;
   Async<> compute(absl::FunctionRef<Status()> work) const;
   /// Polls `is_done`, which may be a coroutine. Gives false if the time is up, or the node stops.
-  Async<bool> until(auto is_done, std::uint64_t patience_us = kPatienceUs) const {
-    for (const std::uint64_t end_us = node.monotonic_us() + patience_us;;) {
+  Async<bool> until(auto is_done, std::uint64_t timeout_us = kTimeoutUs) const {
+    for (const std::uint64_t end_us = node.monotonic_us() + timeout_us;;) {
       if constexpr (std::is_same_v<decltype(is_done()), bool>) {
         if (is_done()) co_return true;
       } else if (co_await is_done()) {

@@ -236,8 +236,8 @@ class StepTaker {
 
   /// All bridges start at once, so one wait in vain is enough.
   Async<bool> await_bridge(auto is_done) {
-    const bool has_come = co_await context_.until(is_done, bridge_patience_us_);
-    if (!has_come) bridge_patience_us_ = 0;
+    const bool has_come = co_await context_.until(is_done, bridge_timeout_us_);
+    if (!has_come) bridge_timeout_us_ = 0;
     co_return has_come;
   }
 
@@ -250,7 +250,7 @@ class StepTaker {
   std::vector<const setup::Step*> followed_;  // those that need follow_up()
   std::size_t taken_ = 0;
   bool is_news_ = false;  // records have changed since await_nodes()
-  std::uint64_t bridge_patience_us_ = Context::kPatienceUs;
+  std::uint64_t bridge_timeout_us_ = Context::kTimeoutUs;
 };
 
 }  // namespace

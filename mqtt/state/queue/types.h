@@ -401,7 +401,7 @@ struct Answer {
   /// True: publishers of `left_out` get an error; false: those messages are dropped silently.
   bool refuses = false;
   std::optional<Fill> fill{};          ///< for Append
-  std::optional<Settings> settings{};  ///< for Describe
+  std::optional<Settings> settings{};  ///< for Describe, and a Declare that is not as expected
   std::vector<PutState> state{};       ///< for ReadState; empty: there are no more
 
   void fields(auto& f) {

@@ -139,7 +139,7 @@ struct Answer {
     changed,  ///< partition 0 has made a new version
     done,     ///< nothing needed a new version
     no_stream,
-    exists,  ///< Declare: the stream has other settings
+    exists,  ///< Declare: the stream has other settings. Change: it has another version
     full,    ///< Declare: see `may_found`
     invalid,
     fenced,  ///< the liveness epoch of the sender has ended; an earlier try may have been applied
