@@ -38,7 +38,7 @@ Status check_token_tenant(std::string_view tenant) {
 Status read_restrictions(std::string_view rest, ApiToken& to) {
   if (rest.starts_with(kTenantIs)) {
     to.tenant = take_word(rest).substr(kTenantIs.size());
-    if (Status valid = check_token_tenant(to.tenant); !valid) return valid;
+    SKALD_RETURN_IF_ERROR(check_token_tenant(to.tenant));
   }
   if (rest.starts_with(kExpiresAt)) {
     const std::string_view time = take_word(rest).substr(kExpiresAt.size());
@@ -98,7 +98,7 @@ Result<std::string> restrictions_text(const std::string& tenant, const std::stri
                                       const std::string& lasts, std::uint64_t wall_ms) {
   std::string text;
   if (!tenant.empty()) {
-    if (const Status valid = check_token_tenant(tenant); !valid) return valid.error();
+    SKALD_RETURN_IF_ERROR(check_token_tenant(tenant));
     text.append(" ").append(kTenantIs).append(tenant);
   }
   if (!lasts.empty()) {

@@ -201,7 +201,7 @@ Options options_with(const DefinitionId& id, const Definition& definition) {
 
 Result<Definition> checked(const DefinitionId& id, const Definition& definition) {
   Options alone;
-  if (const Status added = add_table(alone, id, definition); !added) return added.error();
+  SKALD_RETURN_IF_ERROR(add_table(alone, id, definition));
   if (const auto fault = fault_alone(id.kind, alone))
     return Error{id.title() + ": " + std::string(fault->key) + ": " + escaped(fault->what)};
   return std::move(definitions_of(std::move(alone))[id]);

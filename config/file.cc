@@ -34,7 +34,7 @@ Result<ConfigFile> read_config_file(const std::string& path, std::size_t max_byt
 
 Result<std::string> read_account_file(const std::string& path) {
   Result<ConfigFile> file = read_config_file(path, kMaxAccountFileBytes);
-  if (!file) return file.error();
+  SKALD_RETURN_IF_ERROR(file);
   return std::move(file->text);
 }
 

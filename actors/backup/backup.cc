@@ -33,7 +33,7 @@ constexpr std::uint64_t kMegabyte = 1 << 20;
 Result<admin::RangeCopy> without_routes(admin::RangeCopy page) {
   const std::string all = std::exchange(page.records, {});
   const auto found = range::read_records(all);
-  if (!found) return found.error();
+  SKALD_RETURN_IF_ERROR(found);
   for (const range::Record& one : *found) {
     one.key.starts_with(records::kStoredPrefix) ? range::put_record(page.records, one)
                                                 : page.next.clear();
@@ -46,10 +46,10 @@ class Backup {
   explicit Backup(const BackupTask& task) : task_(task) {}
 
   Status run() {
-    if (Status s = open_copies(); !s) return s;
-    if (Status s = write_ranges(); !s) return s;
-    if (Status s = write_clock(); !s) return s;
-    if (Status s = write_records(); !s) return s;
+    SKALD_RETURN_IF_ERROR(open_copies());
+    SKALD_RETURN_IF_ERROR(write_ranges());
+    SKALD_RETURN_IF_ERROR(write_clock());
+    SKALD_RETURN_IF_ERROR(write_records());
     return write(writer_.end());
   }
   BackupMade made() const { return {copies_.size(), bytes_}; }
@@ -78,7 +78,7 @@ class Backup {
     Error why{"some ranges have no leader"};
     while (!task_.is_interrupted()) {
       const Result<admin::Answer> answer = task_.ask(admin::ShowStatus{});
-      if (!answer) return answer.error();
+      SKALD_RETURN_IF_ERROR(answer);
       const auto* status = answer->get_if<admin::ClusterStatus>();
       if (status != nullptr && !status->ranges.empty()) {
         const Status opened = open_more(status->ranges);
@@ -95,7 +95,7 @@ class Backup {
   Status open_more(const std::vector<admin::RangeInfo>& ranges) {
     if (!marks_) {
       Result<Marks> before = take_marks(ranges);
-      if (!before) return before.error();
+      SKALD_RETURN_IF_ERROR(before);
       marks_ = std::move(*before);
     }
     Status opened;
@@ -105,7 +105,7 @@ class Backup {
     }
     if (!opened) return opened;
     const Result<Marks> after = take_marks(ranges);
-    if (!after) return after.error();
+    SKALD_RETURN_IF_ERROR(after);
     // If a range has split after its copy was opened, that copy overlaps the copy of the new half.
     const bool whole = is_whole();
     if (whole && *after == *marks_) return {};
@@ -132,7 +132,7 @@ class Backup {
                                                    .range = range.id,
                                                    .from = {},
                                                    .marks = true});
-      if (!answer) return answer.error();
+      SKALD_RETURN_IF_ERROR(answer);
       marks[range.id] = answer->mark;
     }
     return marks;
@@ -155,7 +155,7 @@ class Backup {
                                     .max_bytes = 0,
                                     .closes = false};
     Result<admin::RangeCopy> copy = ask(question);
-    if (!copy) return copy.error();
+    SKALD_RETURN_IF_ERROR(copy);
     if (!copy->open) return Error{"a leader does not reach its voters"};
     range::BackupRange head{.number = copies_.size() + 1,
                             .store = range.store,
@@ -181,7 +181,7 @@ class Backup {
 
   Status write_ranges() {
     for (const auto& [id, copy] : copies_) {
-      if (Status s = write(writer_.add(copy.head)); !s) return s;
+      SKALD_RETURN_IF_ERROR(write(writer_.add(copy.head)));
     }
     return {};
   }
@@ -206,7 +206,7 @@ class Backup {
         }
         if (!page->records.empty()) {
           const range::BackupRecords block{copy->head.number, std::move(page->records)};
-          if (Status s = write(writer_.add(block)); !s) return s;
+          SKALD_RETURN_IF_ERROR(write(writer_.add(block)));
         }
         copy->question.from = std::move(page->next);
         if (copy->question.from.empty()) {
@@ -249,7 +249,7 @@ class Backup {
 
 Result<BackupMade> make_backup(const BackupTask& task) {
   Backup backup(task);
-  if (const Status done = backup.run(); !done) return done.error();
+  SKALD_RETURN_IF_ERROR(backup.run());
   return backup.made();
 }
 

@@ -34,7 +34,7 @@ std::string BackupDirectory::name_of(std::uint64_t time_s) const {
 }
 
 Result<std::set<std::uint64_t>> BackupDirectory::open() {
-  if (const Status made = store::ensure_directory(files_, directory_); !made) return made.error();
+  SKALD_RETURN_IF_ERROR(store::ensure_directory(files_, directory_));
   std::vector<std::string> names;
   if (const int failed = files_.list(directory_, names); failed < 0)
     return store::io_error(directory_, "list", failed);
@@ -73,7 +73,7 @@ Result<node::BackupNotes> BackupDirectory::read_notes() {
 
 Status BackupDirectory::write_notes(const node::BackupNotes& notes) {
   NewFile file(notes_path());
-  if (Status created = file.create(); !created) return created;
+  SKALD_RETURN_IF_ERROR(file.create());
   const Status written = file.write(
       fmt::format("{} {} {} {}\n", notes.origin, notes.spared_s, notes.sent_s, notes.writer));
   return written ? file.finish() : written;

@@ -101,12 +101,12 @@ void ScheduledBackups::begin(const config::BackupOptions& options) {
 Status ScheduledBackups::check_origin() {
   is_checked_ = true;
   const auto status = admin::expect<admin::ClusterStatus>(ask_(admin::ShowStatus{}));
-  if (!status) return status.error();
+  SKALD_RETURN_IF_ERROR(status);
   cluster_ = status->cluster;
   self_ = status->self;
   info_.other_data.clear();
   directory_.emplace(options_.directory, node_.options.node.name);
-  if (Status opened = open(); !opened) return opened;
+  SKALD_RETURN_IF_ERROR(open());
   if (notes_.follow(cluster_.value, self_.value)) return directory_->write_notes(notes_);
   if (schedule_->size() == 0 || is_meant(node_)) return {};
   if (!notes_.are_of_other_data(cluster_.value, self_.value)) return {};
@@ -118,9 +118,9 @@ Status ScheduledBackups::check_origin() {
 /// Reads the directory before each backup, because an operator may have moved files away.
 Status ScheduledBackups::open() {
   Result<std::set<std::uint64_t>> made = directory_->open();
-  if (!made) return made.error();
+  SKALD_RETURN_IF_ERROR(made);
   const Result<node::BackupNotes> notes = directory_->read_notes();
-  if (!notes) return notes.error();
+  SKALD_RETURN_IF_ERROR(notes);
   notes_ = *notes;
   schedule_->found(std::move(*made));
   return {};
@@ -131,7 +131,7 @@ Status ScheduledBackups::back_up(std::uint64_t now_s) {
   const std::string path = directory_->path_of(now_s);
   const auto is_interrupted = [this] { return ask_.is_stopping(); };
   NewFile file(path);
-  if (Status created = file.create(); !created) return created;
+  SKALD_RETURN_IF_ERROR(file.create());
   const auto write = [&](std::string_view bytes) {
     const Status fits = check_room(options_.directory, node_.options.node, bytes.size());
     return fits ? file.write(bytes) : fits;
@@ -139,12 +139,12 @@ Status ScheduledBackups::back_up(std::uint64_t now_s) {
   const Result<BackupMade> made =
       make_backup({[this](const admin::Question& question) { return ask_(question); }, write,
                    is_interrupted, options_.rate});
-  if (!made) return made.error();
+  SKALD_RETURN_IF_ERROR(made);
   store::PosixFileSystem files;
   if (const auto read = restore::verify_backup(files, file.temporary_path(), is_interrupted); !read)
     return read.error();
-  if (Status noted = note_origin(now_s); !noted) return noted;
-  if (Status finished = file.finish(); !finished) return finished;
+  SKALD_RETURN_IF_ERROR(note_origin(now_s));
+  SKALD_RETURN_IF_ERROR(file.finish());
   log_info("backup: {} is written and verified, {} bytes", config::escaped(path), made->bytes);
   for (const std::uint64_t old_s : schedule_->succeeded(now_s, notes_)) {
     if (const Status gone = directory_->remove(old_s); !gone)

@@ -137,7 +137,7 @@ Wanted ask(Balance balance, const View& view, const std::string& kind) {
     if (view.ranges().size() >= view.settings.ranges_max) return std::optional<Command>{};
   }
   Result<Command> wanted = command_of(command, view);
-  if (!wanted) return wanted.error();
+  SKALD_RETURN_IF_ERROR(wanted);
   return std::optional<Command>{std::move(*wanted)};
 }
 

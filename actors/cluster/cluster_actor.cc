@@ -142,12 +142,12 @@ Status ClusterActor::hear(const PeerFrames& frames, const std::string& bytes) {
   if (frames.port == Port::clocks) return cluster_.clocks().hear(frames.from, bytes);
   if (frames.port == Port::cluster) {
     const Result<landscape::Introduction> says = wire::decode_introduction(bytes);
-    if (!says) return says.error();
+    SKALD_RETURN_IF_ERROR(says);
     if (says->node != frames.from) return Error{"it carries another node's id"};
     cluster_.hear(*says);
   } else if (frames.port == Port::gossip) {
     const Result<gossip::Message> message = decode_gossip(bytes);
-    if (!message) return message.error();
+    SKALD_RETURN_IF_ERROR(message);
     cluster_.hear(frames.from, *message);
     // The frame carries publishes for our clients. If this node is not serving yet, they must be
     // meant for an earlier run (liveness epoch), so tell the sender that this run is over. Once the

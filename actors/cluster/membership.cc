@@ -46,7 +46,7 @@ std::vector<std::string> lines_of(const std::vector<landscape::KnownNode>& nodes
 Result<cluster::Start> Membership::read() {
   cluster::Start start{{}, nodes_of(data_.members()), nodes_of(data_.removed()), node_.seed};
   start.rebuilt_ms = data_.rebuilt_ms();
-  if (Status current = read_counters(start.removed); !current) return current.error();
+  SKALD_RETURN_IF_ERROR(read_counters(start.removed));
   const config::ClusterOptions& options = node_.options.cluster;
   landscape::Introduction& self = start.self;
   self.node = node_.epoch.node;
@@ -57,7 +57,7 @@ Result<cluster::Start> Membership::read() {
     // The node has run standalone so far, so it founds a new cluster. If the node holds no data, it
     // may later abandon that cluster and join another (`yields`).
     const Result<bool> keeps = keeps_something(data_);
-    if (!keeps) return keeps.error();
+    SKALD_RETURN_IF_ERROR(keeps);
     self.cluster = ClusterId{random_u64()};
     self.yields = !*keeps;
   }
@@ -81,7 +81,7 @@ Status Membership::keep(const cluster::Changes& news) {
 Status Membership::read_counters(const std::vector<landscape::KnownNode>& removed) {
   const Result<std::string> text = data_.read_counters();
   if (!text && text.error().is_damage) return {};  // such a node does not vote, so it needs none
-  if (!text) return text.error();
+  SKALD_RETURN_IF_ERROR(text);
   std::istringstream words(*text);
   std::string title, state;
   gossip::Counters found;

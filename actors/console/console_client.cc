@@ -85,7 +85,7 @@ Result<std::unique_ptr<ConsoleClient>> ConsoleClient::connect(const admin::Conso
     return Error{"the node does not answer on the port of the console"};
   }
   Result<caf::actor> reached = gateway.get();
-  if (!reached) return reached.error();
+  SKALD_RETURN_IF_ERROR(reached);
   return std::unique_ptr<ConsoleClient>(
       std::make_unique<Client>(std::move(system), std::move(*reached)));
 }

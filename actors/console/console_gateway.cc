@@ -134,7 +134,7 @@ void ConsoleGateway::run() {
 }
 
 Status ConsoleGateway::serve() {
-  if (Status written = write_console_certificate(certificate_); !written) return written;
+  SKALD_RETURN_IF_ERROR(write_console_certificate(certificate_));
   caf::actor_system_config config;
   configure_console(config, certificate_);
   caf::actor_system system(config);

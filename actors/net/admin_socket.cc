@@ -43,7 +43,7 @@ std::string framed(const std::string& bytes) {
 
 Result<int> Socket::listen_in(const std::string& data_dir) {
   const Result<sockaddr_un> address = address_in(data_dir);
-  if (!address) return address.error();
+  SKALD_RETURN_IF_ERROR(address);
   unlink(address->sun_path);  // an earlier process may have left the file
   const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   // It is safe to call chmod() after bind(), because nobody can connect before listen().

@@ -139,10 +139,7 @@ void warn_if_public(const std::string& file, const char* secret, Certificates& r
 
 Status load_own(const config::Listener& listener, SSL_CTX* context, Certificates& read) {
   if (listener.certificate_file.empty() && !listener.psk_file.empty()) return {};
-  if (Status loaded = load_identity(listener.certificate_file, listener.key_file, context);
-      !loaded) {
-    return loaded;
-  }
+  SKALD_RETURN_IF_ERROR(load_identity(listener.certificate_file, listener.key_file, context));
   warn_if_public(listener.key_file.empty() ? listener.certificate_file : listener.key_file,
                  "the private key", read);
   add_chain(listener.certificate_file, read.expiries);
@@ -183,14 +180,14 @@ Status load_clients(const config::Listener& listener, SSL_CTX* context) {
     SSL_CTX_set_cert_verify_callback(context, &check_only_dates, nullptr);
     return {};
   }
-  if (Status readable = check_readable("client_ca_file", authority); !readable) return readable;
+  SKALD_RETURN_IF_ERROR(check_readable("client_ca_file", authority));
   STACK_OF(X509_NAME)* names = SSL_load_client_CA_file(authority.c_str());
   if (names == nullptr || SSL_CTX_load_verify_locations(context, authority.c_str(), nullptr) != 1) {
     return tls_failure("client_ca_file", authority, "holds no certificate in PEM format");
   }
   name_authorities(names, context);
   if (listener.revoked_file.empty()) return {};
-  if (Status loaded = load_revocations(listener.revoked_file, context); !loaded) return loaded;
+  SKALD_RETURN_IF_ERROR(load_revocations(listener.revoked_file, context));
   // The file must contain an unexpired revocation list from the issuer of the client's certificate.
   X509_STORE_set_flags(SSL_CTX_get_cert_store(context), X509_V_FLAG_CRL_CHECK);
   return {};
@@ -226,13 +223,11 @@ Result<Certificates> load_certificates(const config::Listener& listener) {
   read.context = {SSL_CTX_new(TLS_server_method()), &SSL_CTX_free};
   if (!read.context) return Error{"OpenSSL cannot serve TLS"};
   configure(read.context.get());
-  if (Status loaded = load_own(listener, read.context.get(), read); !loaded) {
-    return loaded.error();
-  }
-  if (Status loaded = load_clients(listener, read.context.get()); !loaded) return loaded.error();
+  SKALD_RETURN_IF_ERROR(load_own(listener, read.context.get(), read));
+  SKALD_RETURN_IF_ERROR(load_clients(listener, read.context.get()));
   if (!listener.psk_file.empty()) {
     auto keys = read_shared_keys(listener);
-    if (!keys) return keys.error();
+    SKALD_RETURN_IF_ERROR(keys);
     read.keys = std::make_shared<const config::SharedKeys>(std::move(*keys));
     require_keys(read.context.get(), listener.psk_hint);
     warn_if_public(listener.psk_file, "the pre-shared keys", read);
@@ -271,7 +266,7 @@ Status check_outgoing_keys(const config::Options& options) {
     }
     return {};
   };
-  if (Status checked = check("bridge", options.bridges); !checked) return checked;
+  SKALD_RETURN_IF_ERROR(check("bridge", options.bridges));
   return check("sink", options.sinks);
 }
 

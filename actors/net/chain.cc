@@ -46,7 +46,7 @@ bool is_listed(const X509* certificate, X509_STORE_CTX* check) {
 }  // namespace
 
 Status load_revocations(const std::string& file, SSL_CTX* context) {
-  if (Status readable = check_readable("revoked_file", file); !readable) return readable;
+  SKALD_RETURN_IF_ERROR(check_readable("revoked_file", file));
   X509_LOOKUP* lookup = X509_STORE_add_lookup(SSL_CTX_get_cert_store(context), X509_LOOKUP_file());
   if (X509_load_crl_file(lookup, file.c_str(), X509_FILETYPE_PEM) < 1) {
     return tls_failure("revoked_file", file, "holds no revocation list in PEM format");

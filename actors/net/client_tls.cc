@@ -14,7 +14,7 @@ namespace {
 Status load_trusted(const TrustFiles& files, SSL_CTX* context) {
   if (files.ca_file.empty() && files.ca_dir.empty()) SSL_CTX_set_default_verify_paths(context);
   if (!files.ca_file.empty()) {
-    if (Status readable = check_readable("ca_file", files.ca_file); !readable) return readable;
+    SKALD_RETURN_IF_ERROR(check_readable("ca_file", files.ca_file));
     if (SSL_CTX_load_verify_file(context, files.ca_file.c_str()) != 1) {
       return tls_failure("ca_file", files.ca_file, "holds no certificate in PEM format");
     }
@@ -46,10 +46,9 @@ Result<std::shared_ptr<SSL_CTX>> load_trust(const TrustFiles& files) {
     if (!key) return Error{"psk: must be in hex"};
     return with_key(made, files.psk_identity, *key);
   }
-  if (const Status loaded = load_trusted(files, context); !loaded) return loaded.error();
+  SKALD_RETURN_IF_ERROR(load_trusted(files, context));
   if (files.certificate_file.empty()) return made;
-  const Status loaded = load_identity(files.certificate_file, files.key_file, context);
-  if (!loaded) return loaded.error();
+  SKALD_RETURN_IF_ERROR(load_identity(files.certificate_file, files.key_file, context));
   return made;
 }
 

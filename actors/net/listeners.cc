@@ -60,7 +60,7 @@ Result<std::vector<std::string>> check_listeners(const config::Options& options)
 Status Listeners::make(const config::Options& options) {
   if (options.admin.port != 0) admin_ = std::make_shared<Listener>(listener_of(options.admin));
   auto plan = read(options.listeners);
-  if (!plan) return plan.error();
+  SKALD_RETURN_IF_ERROR(plan);
   use(std::move(*plan));
   return {};
 }

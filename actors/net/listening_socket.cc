@@ -134,7 +134,7 @@ Result<std::vector<ListeningSocket>> listen_on_localhost(std::uint16_t port, std
   // With port 0, retry: the port that the kernel picks on 127.0.0.1 may be taken on ::1.
   for (int left = port == 0 ? 20 : 1;; --left) {
     auto four = listen_on("127.0.0.1", port, backlog, shares);
-    if (!four) return four.error();
+    SKALD_RETURN_IF_ERROR(four);
     if (!probe) return std::vector{*four};
     auto six = listen_on("::1", four->port, backlog, shares);
     if (six) return std::vector{*four, *six};
@@ -150,7 +150,7 @@ Result<std::vector<ListeningSocket>> listen_for(const config::Listener& options,
       config::is_socket_path(options.bind)
           ? listen_on_path(options.bind, static_cast<int>(options.backlog), options.socket_access)
           : listen_on(options.bind, options.port, options.backlog, shares);
-  if (!socket) return socket.error();
+  SKALD_RETURN_IF_ERROR(socket);
   return std::vector{*socket};
 }
 

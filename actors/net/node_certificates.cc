@@ -37,10 +37,9 @@ int verify_node(int verified, X509_STORE_CTX* check) {
 }
 
 Status load_node_files(const config::ClusterOptions& cluster, SSL_CTX* context) {
-  if (Status own = load_identity(cluster.certificate_file, cluster.key_file, context); !own)
-    return own;
+  SKALD_RETURN_IF_ERROR(load_identity(cluster.certificate_file, cluster.key_file, context));
   const std::string& authority = cluster.authority_file;
-  if (Status readable = check_readable("authority_file", authority); !readable) return readable;
+  SKALD_RETURN_IF_ERROR(check_readable("authority_file", authority));
   // Trust only this authority. With the system's authorities, any holder of a public certificate
   // could join.
   if (SSL_CTX_load_verify_locations(context, authority.c_str(), nullptr) != 1) {

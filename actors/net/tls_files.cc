@@ -47,8 +47,8 @@ Status load_identity(const std::string& certificate, const std::string& key, SSL
   constexpr std::string_view kCertificate = "certificate_file";
   const std::string_view key_setting = key.empty() ? kCertificate : "key_file";
   const std::string& key_file = key.empty() ? certificate : key;
-  if (Status readable = check_readable(kCertificate, certificate); !readable) return readable;
-  if (Status readable = check_readable(key_setting, key_file); !readable) return readable;
+  SKALD_RETURN_IF_ERROR(check_readable(kCertificate, certificate));
+  SKALD_RETURN_IF_ERROR(check_readable(key_setting, key_file));
   SSL_CTX_set_default_passwd_cb(context, &no_password);
   if (SSL_CTX_use_certificate_chain_file(context, certificate.c_str()) != 1) {
     return tls_failure(kCertificate, certificate, "holds no certificate in PEM format");

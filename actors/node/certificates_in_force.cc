@@ -16,10 +16,10 @@ std::int64_t machine_s() { return static_cast<std::int64_t>(Clock::wall_ms() / 1
 }  // namespace
 
 Status CertificatesInForce::begin() {
-  if (Status made = node_.listeners.make(node_.options); !made) return made;
-  if (Status checked = net::check_outgoing_keys(node_.options); !checked) return checked;
+  SKALD_RETURN_IF_ERROR(node_.listeners.make(node_.options));
+  SKALD_RETURN_IF_ERROR(net::check_outgoing_keys(node_.options));
   auto of_cluster = read_of_cluster(node_.options);
-  if (!of_cluster) return of_cluster.error();
+  SKALD_RETURN_IF_ERROR(of_cluster);
   of_cluster_ = std::move(*of_cluster);
   // Warn of expiry right away. With an expired certificate, other nodes refuse this one, and
   // startup may never finish.
@@ -31,10 +31,10 @@ Result<std::vector<std::string>> CertificatesInForce::renew(const config::Option
                                                             bool only_checks) {
   if (!only_checks) refused_.clear();
   auto of_listeners = node_.listeners.read(wanted.listeners);
-  if (!of_listeners) return of_listeners.error();
-  if (Status checked = net::check_outgoing_keys(wanted); !checked) return checked.error();
+  SKALD_RETURN_IF_ERROR(of_listeners);
+  SKALD_RETURN_IF_ERROR(net::check_outgoing_keys(wanted));
   auto of_cluster = read_of_cluster(wanted);
-  if (!of_cluster) return of_cluster.error();
+  SKALD_RETURN_IF_ERROR(of_cluster);
   std::vector<net::Expiry> read = of_cluster->expiries;
   for (const auto& step : *of_listeners) read.append_range(step.certificates.expiries);
   if (std::string why = node::reload_refusal(in_force(), read, machine_s()); !why.empty()) {
@@ -42,7 +42,7 @@ Result<std::vector<std::string>> CertificatesInForce::renew(const config::Option
     return Error{std::move(why)};
   }
   if (only_checks) return std::vector<std::string>();
-  if (Status bound = node_.listeners.bind(*of_listeners); !bound) return bound.error();
+  SKALD_RETURN_IF_ERROR(node_.listeners.bind(*of_listeners));
   std::vector<std::string> changes = node_.listeners.use(std::move(*of_listeners));
   of_cluster_ = std::move(*of_cluster);
   if (of_cluster_.context) node_.network->renew_tls(of_cluster_.context);

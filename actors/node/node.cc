@@ -108,20 +108,18 @@ class Node {
 
   Status start(bool trusts_clock) {
     auto users = load_users(state_.options);
-    if (!users) return users.error();
+    SKALD_RETURN_IF_ERROR(users);
     state_.users = std::move(*users);
     rules_.begin();
     log_warnings(state_.users->warnings());
     log_who_is_let_in(*state_.users, state_.options);
-    if (Status made = certificates_.begin(); !made) return made;
-    if (Status opened = open_client_ports(); !opened) return opened;
-    if (Status opened = open_admin_port(); !opened) return opened;
-    if (Status opened = open_directory(); !opened) return opened;
-    if (Status read = clock_watch_.begin(
-            data_.get(),
-            {.is_trusted = trusts_clock, .time_scale = state_.options.cluster.time_scale});
-        !read)
-      return read;
+    SKALD_RETURN_IF_ERROR(certificates_.begin());
+    SKALD_RETURN_IF_ERROR(open_client_ports());
+    SKALD_RETURN_IF_ERROR(open_admin_port());
+    SKALD_RETURN_IF_ERROR(open_directory());
+    SKALD_RETURN_IF_ERROR(clock_watch_.begin(
+        data_.get(),
+        {.is_trusted = trusts_clock, .time_scale = state_.options.cluster.time_scale}));
     if (state_.options.cluster.port == 0) {
       lifecycle_.emplace(node::Start{});
     } else if (Status opened = open_cluster(); !opened) {
@@ -135,7 +133,7 @@ class Node {
   Status begin_anew() {
     if (!stop_clients(&node::Lifecycle::begin_anew))
       return Error{"did not close its clients in time"};
-    if (Status opened = open_admin_port(); !opened) return opened;
+    SKALD_RETURN_IF_ERROR(open_admin_port());
     lifecycle_->clients_gone();
     watch();
     start_monitor();
@@ -245,16 +243,16 @@ class Node {
       watch();
       const std::optional<node::Step> step = lifecycle_->next_step();
       if (!step) return {};
-      if (Status done = take(*step); !done) return done;
+      SKALD_RETURN_IF_ERROR(take(*step));
     }
   }
 
  private:
   Result<admin::FilesRead> check_files(const Reload& read) {
     const auto config = read();
-    if (!config) return config.error();
+    SKALD_RETURN_IF_ERROR(config);
     const auto users = load_users(config->options);
-    if (!users) return users.error();
+    SKALD_RETURN_IF_ERROR(users);
     if (const auto sound = certificates_.renew(config->options, true); !sound) return sound.error();
     return admin::FilesRead{config->options, *users, state_.author(), *digests_of(*config),
                             *state_.reloads.outcome().digests};
@@ -265,12 +263,12 @@ class Node {
   Result<ReloadStatus::Outcome> take_files(const Reload& read) {
     watched_.note();
     auto config = read();
-    if (!config) return config.error();
+    SKALD_RETURN_IF_ERROR(config);
     watched_.watch(state_.options, config->options);
     auto users = load_users(config->options);
-    if (!users) return users.error();
+    SKALD_RETURN_IF_ERROR(users);
     const auto changes = certificates_.renew(config->options);
-    if (!changes) return changes.error();
+    SKALD_RETURN_IF_ERROR(changes);
     // New clients wait until the loops have the users and roles that go with the new listeners.
     if (!changes->empty()) listen(false);
     log_warnings(config->warnings);
@@ -461,7 +459,7 @@ class Node {
 
   Status open_admin_port() {
     auto admin = wait_.retry([this] { return state_.listeners.open_admin(); });
-    if (!admin) return admin.error();
+    SKALD_RETURN_IF_ERROR(admin);
     admin_socket_ = std::move(*admin);
     return {};
   }
@@ -486,7 +484,7 @@ class Node {
     std::ranges::for_each(state_.listeners.sockets(), net::close_listening);
     start_monitor();
     Result<cluster::Start> start = membership_.emplace(state_, *data_.get()).read();
-    if (!start) return start.error();
+    SKALD_RETURN_IF_ERROR(start);
     lifecycle_.emplace(node::Start{true, start->self.cluster, data_->in_use(),
                                    state_.options.cluster.time_scale,
                                    data_.inspection().lacks_log});
@@ -497,7 +495,7 @@ class Node {
                           certificates_.of_cluster());
     };
     auto network = wait_.retry(open);
-    if (!network) return network.error();
+    SKALD_RETURN_IF_ERROR(network);
     network_ = std::move(*network);
     state_.network = network_.get();
     state_.cluster = spawn_cluster(*control_loop_, state_, std::move(*start), core_.address());
@@ -515,13 +513,13 @@ class Node {
   Status empty_directory() {
     log_info("{} held no client data and was emptied to join the cluster",
              state_.options.node.data_dir);
-    if (Status emptied = data_->empty(NodeId{random_u64()}); !emptied) return emptied;
+    SKALD_RETURN_IF_ERROR(data_->empty(NodeId{random_u64()}));
     starts_again_ = true;
     return Error{"restarting as a node of that cluster"};
   }
 
   Status settle() {
-    if (Status joined = data_->join(lifecycle_->cluster()); !joined) return joined;
+    SKALD_RETURN_IF_ERROR(data_->join(lifecycle_->cluster()));
     network_->set_cluster(lifecycle_->cluster().value);
     core_.send(state_.cluster, ClusterSettled{});
     return {};
@@ -559,7 +557,7 @@ class Node {
     auto opened = network_
                       ? wait_.retry(open, store::is_refusal_of_disk, "a disk that accepts writes")
                       : open();
-    if (!opened) return opened.error();
+    SKALD_RETURN_IF_ERROR(opened);
     log_writer_ = std::move(opened->log);
     log_writer_->start();
     background_.start();
@@ -587,7 +585,7 @@ class Node {
     if (network_) {  // certificates may have been renewed while this node waited for its cluster
       if (const auto renewed = certificates_.renew(rules_.file()); !renewed)
         log_errors("the old certificates are kept: ", renewed.error().message);
-      if (Status opened = open_client_ports(); !opened) return opened;
+      SKALD_RETURN_IF_ERROR(open_client_ports());
     }
     spawn_all();
     watch();  // the wait for the lease begins now
@@ -707,7 +705,7 @@ Status serve(Node& node, const Reload& reload, ServiceManager& manager) {
   for (bool is_leaving = false; !is_leaving || !node.has_left();) {
     if (const char* why = node.why_begin_anew()) {
       log_warning("closing all clients to start a new liveness epoch: {}", why);
-      if (Status again = node.begin_anew(); !again) return again;
+      SKALD_RETURN_IF_ERROR(node.begin_anew());
       if (!is_leaving) manager.ready();
     }
     const int signal =
@@ -735,7 +733,7 @@ Status serve(Node& node, const Reload& reload, ServiceManager& manager) {
     }
     if (node.is_alive()) manager.alive();
     const std::string dead = node.look();
-    if (Status on = node.go_on(); !on) return on;
+    SKALD_RETURN_IF_ERROR(node.go_on());
     if (dead.empty()) continue;
     log_critical("{} ended unexpectedly", dead);
     write_last_lines();

@@ -13,7 +13,7 @@ namespace skald::actors {
 
 Result<std::shared_ptr<LogFile>> LogFile::open(const std::string& path) {
   const Result<int> fd = open_file(path);
-  if (!fd) return fd.error();
+  SKALD_RETURN_IF_ERROR(fd);
   return std::shared_ptr<LogFile>(new LogFile(path, *fd));
 }
 
@@ -32,7 +32,7 @@ Result<int> LogFile::open_file(const std::string& path) {
 Status LogFile::reopen() {
   if (path_.empty()) return {};
   const Result<int> fd = open_file(path_);
-  if (!fd) return fd.error();
+  SKALD_RETURN_IF_ERROR(fd);
   const std::lock_guard lock(mutex_);
   flush_();
   close(std::exchange(fd_, *fd));

@@ -158,7 +158,7 @@ class Mark final : public spdlog::sinks::base_sink<spdlog::details::null_mutex> 
 
 Status start_logging(const config::LogOptions& options, std::string_view node) {
   auto file = LogFile::open(options.file);
-  if (!file) return file.error();
+  SKALD_RETURN_IF_ERROR(file);
   log_file = std::move(*file);
   spdlog::init_thread_pool(kQueuedLinesMax, 1);
   std::string name;  // the logger's name (%n), escaped for JSON

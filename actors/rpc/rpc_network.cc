@@ -156,7 +156,7 @@ Result<std::unique_ptr<Network>> open_network(caf::actor_system& system,
   rpc.hello.address = {cluster.host, cluster.port};
   rpc.tls = std::move(tls);
   Result<std::unique_ptr<RpcNetwork>> network = RpcNetwork::open(system, std::move(rpc));
-  if (!network) return network.error();
+  SKALD_RETURN_IF_ERROR(network);
   for (const std::string& seed : cluster.seed_endpoints) {
     if (const auto address = config::parse_endpoint(seed, cluster.port)) (*network)->dial(*address);
   }

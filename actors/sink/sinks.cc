@@ -71,13 +71,13 @@ Result<std::string> test_sink(const config::Options& options, const admin::SinkC
     config::SinkOptions trial =
         name.empty() ? config::SinkOptions{.filter = command.topic} : *found;
     if (!command.select.empty()) trial.select = command.select;
-    if (const Status set = sink::set_keys(trial, command.with); !set) return set.error();
+    SKALD_RETURN_IF_ERROR(sink::set_keys(trial, command.with));
     return sink::preview(trial, command.topic, *payload, Clock::wall_ms());
   }
   config::SinkOptions brief = *found;
   brief.timeout_ms = std::min(brief.timeout_ms, 4000U);
   auto target = Target::make(brief, [] { return true; });
-  if (!target) return target.error();
+  SKALD_RETURN_IF_ERROR(target);
   const sink::Outcome outcome = (*target)->test();
   const std::string words =
       config::escaped(whole_characters(outcome.full_text(), sink::Sink::kReasonBytes));

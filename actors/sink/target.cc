@@ -69,7 +69,7 @@ Result<config::SinkOptions> with_secrets(config::SinkOptions options) {
                                    {&options.headers_file, &headers}}) {
     if (path->empty()) continue;
     const Result<config::ConfigFile> file = config::read_config_file(*path, 64 << 10);
-    if (!file) return file.error();
+    SKALD_RETURN_IF_ERROR(file);
     *text = file->text.substr(0, file->text.find_last_not_of("\r\n") + 1);
     if (text->empty()) return Error{*path + ": the file is empty"};
   }
@@ -87,7 +87,7 @@ Result<config::SinkOptions> with_secrets(config::SinkOptions options) {
 Result<std::unique_ptr<Target>> Target::make(const config::SinkOptions& options,
                                              std::function<bool()> is_wanted, ConnectRule connect) {
   Result<config::SinkOptions> whole = with_secrets(options);
-  if (!whole) return whole.error();
+  SKALD_RETURN_IF_ERROR(whole);
   using Type = config::SinkType;
   std::unique_ptr<Target> target = options.type == Type::postgresql ? make_postgresql_target()
                                    : options.type == Type::kafka    ? make_kafka_target()

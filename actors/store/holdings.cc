@@ -38,11 +38,11 @@ bool is_kept(StoreKind kind, std::string_view key, std::string_view value) {
 Result<bool> has_records(StoreKind kind, store::DataStore& data) {
   for (const store::ReplicaRecord& record : data.replicas()) {
     auto at = data.iterate(record.extents);
-    if (!at) return at.error();
+    SKALD_RETURN_IF_ERROR(at);
     for (; at->valid(); at->next()) {
       if (is_kept(kind, at->key(), at->value())) return true;
     }
-    if (const Status read = at->status(); !read) return read.error();
+    SKALD_RETURN_IF_ERROR(at->status());
   }
   return false;
 }
@@ -73,14 +73,14 @@ bool may_keep(StoreKind kind, const store::LogEntry& entry) {
 
 Result<bool> keeps_something(store::DataDirectory& directory) {
   auto log = directory.open_log({});
-  if (!log) return log.error();
+  SKALD_RETURN_IF_ERROR(log);
   for (const StoreKind kind : kStoreKinds) {
     auto data = directory.open_store(store_name(kind), {});
-    if (!data) return data.error();
+    SKALD_RETURN_IF_ERROR(data);
     const Result<bool> records = has_records(kind, **data);
     if (!records || *records) return records;
     const auto found = range::read_log(**log, static_cast<store::StoreNumber>(kind));
-    if (!found) return found.error();
+    SKALD_RETURN_IF_ERROR(found);
     for (const range::HostStart::Log& one : found->logs) {
       const auto applied = (*data)->applied(one.key.range);
       const std::uint64_t behind = applied ? applied->index : 0;

@@ -206,7 +206,7 @@ Result<range::HostStart> LogWriter::contents(store::StoreNumber number,
                                              const range::AppliedIndexes& applied) {
   if (!log_->status()) {
     if (!wait_for_compaction()) return Error{"the log cannot be read: the node is stopping"};
-    if (Status reopened = log_->reopen(); !reopened) return reopened.error();
+    SKALD_RETURN_IF_ERROR(log_->reopen());
   }
   return range::read_log(*log_, number, applied);
 }

@@ -13,9 +13,9 @@ namespace skald::actors {
 Status NodeDirectory::inspect() {
   store::OverlayFileSystem overlay;
   const auto view = store::DataDirectory::open_damaged(overlay, path(), NodeId{1});
-  if (!view) return view.error();
+  SKALD_RETURN_IF_ERROR(view);
   Result<stores::Inspection> found = stores::inspect(**view);
-  if (!found) return found.error();
+  SKALD_RETURN_IF_ERROR(found);
   inspection_ = std::move(*found);
   return inspection_.lets_start(node_.options.cluster.port != 0) ? Status() : inspection_.soundness;
 }
@@ -26,13 +26,13 @@ Status NodeDirectory::open() {
     if (!failed)
       log_info("data_dir {} means {}", config::escaped(path()), config::escaped(absolute.string()));
   }
-  if (Status s = files_.exists(path()) ? inspect() : Status(); !s) return s;
+  SKALD_RETURN_IF_ERROR(files_.exists(path()) ? inspect() : Status());
   node_.disk.note(inspection_.soundness);
   const NodeId fresh{random_u64()};
   auto opened = inspection_.lacks_log
                     ? store::DataDirectory::open_damaged(overlay_.emplace(), path(), fresh)
                     : store::DataDirectory::open(files_, path(), fresh);
-  if (!opened) return opened.error();
+  SKALD_RETURN_IF_ERROR(opened);
   directory_ = std::move(*opened);
   node_.epoch.node = inspection_.lacks_log ? inspection_.node : directory_->node();
   return {};
@@ -89,8 +89,8 @@ NodeDirectory::Permit NodeDirectory::permit(NodeId successor, ClusterId cluster)
 Status NodeDirectory::rebuild(const Permit& permit) {
   store::PosixFileSystem files;
   const auto directory = store::DataDirectory::open_damaged(files, permit.path, permit.successor);
-  if (!directory) return directory.error();
-  if (Status moved = permit.sets_aside ? (*directory)->set_aside() : Status(); !moved) return moved;
+  SKALD_RETURN_IF_ERROR(directory);
+  SKALD_RETURN_IF_ERROR(permit.sets_aside ? (*directory)->set_aside() : Status());
   return (*directory)->rebuild(permit.successor, permit.cluster, permit.now_ms);
 }
 

@@ -50,23 +50,23 @@ Result<OpenedStores> open_stores(NodeState& node, const NodeDirectory& directory
                                  Background& background) {
   const host::DiskBuffers buffers = host::buffers_for(node.options.node.disk_reserve_bytes);
   auto log = open_log(node, directory.get(), buffers);
-  if (!log) return log.error();
+  SKALD_RETURN_IF_ERROR(log);
   OpenedStores opened;
   opened.log = std::make_unique<LogWriter>(std::move(*log), node.log_stats, node.disk_room);
   for (const StoreKind kind : kStoreKinds) {
     const bool is_lost = directory.inspection().lost_stores.contains(kind);
     auto data = open_data(node, is_lost ? nullptr : directory.get(), kind, buffers);
-    if (!data) return data.error();
+    SKALD_RETURN_IF_ERROR(data);
     const Result<range::AppliedIndexes> applied =
         is_lost ? range::committed_indexes(opened.log->log()) : range::applied_indexes(**data);
-    if (!applied) return applied.error();
+    SKALD_RETURN_IF_ERROR(applied);
     auto found =
         range::read_log(opened.log->log(), static_cast<store::StoreNumber>(kind), *applied);
-    if (!found) return found.error();
+    SKALD_RETURN_IF_ERROR(found);
     found->has_lost_data = is_lost;
     auto setup = std::make_shared<StoreSetup>(node, kind, std::move(*data),
                                               directory.get() == nullptr, *opened.log, background);
-    if (Status s = setup->service->store().open(std::move(*found)); !s) return s.error();
+    SKALD_RETURN_IF_ERROR(setup->service->store().open(std::move(*found)));
     opened.setups.emplace_back(kind, std::move(setup));
   }
   return opened;

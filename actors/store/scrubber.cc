@@ -94,7 +94,7 @@ Status Scrubber::verify(const store::DataDirectory& directory, const host::Scrub
     });
   });
   for (const store::Inventory::File& file : files) {
-    if (Status s = directory.verify(disk, file); !s) return s;
+    SKALD_RETURN_IF_ERROR(directory.verify(disk, file));
     done += file.bytes;
   }
   return {};

@@ -107,7 +107,7 @@ void Clocks::ask(const TimeReading& own) {
 
 Status Clocks::hear(NodeId from, std::string_view frame) {
   ClockMessage says;
-  if (const Status decoded = kClockFormat.read(frame, says); !decoded) return decoded;
+  SKALD_RETURN_IF_ERROR(kClockFormat.read(frame, says));
   const TimeReading own = read();
   if (says.now_us == 0) {
     if (says.asked_us > own.now_us + kToleranceUs) ask_us_ = 0;  // a majority may have moved on

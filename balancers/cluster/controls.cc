@@ -75,7 +75,7 @@ Status Controls::check(const std::string& balancer) const {
 
 Result<std::string> Controls::switch_balancer(const std::string& balancer, bool on) {
   const std::string state = on ? "on" : "off";
-  if (const Status known = check(balancer); !known) return known.error();
+  SKALD_RETURN_IF_ERROR(check(balancer));
   change_ = Change{switch_key(balancer), state};
   const auto& failure = balancers_.at(balancer).failure;
   const char* but = off_here_.contains(balancer) ? "; but here it is switched off" : "";
@@ -84,7 +84,7 @@ Result<std::string> Controls::switch_balancer(const std::string& balancer, bool 
 }
 
 Result<std::string> Controls::switch_here(const std::string& balancer, bool on) {
-  if (const Status known = check(balancer); !known) return known.error();
+  SKALD_RETURN_IF_ERROR(check(balancer));
   on ? void(off_here_.erase(balancer)) : void(off_here_.insert(balancer));
   return balancer + (on ? " follows the cluster's setting on this node"
                         : " is off on this node, until it restarts");
@@ -94,7 +94,7 @@ Result<std::string> Controls::tune(const std::string& balancer, const std::strin
                                    const std::string& value) {
   Status done = check(balancer);
   if (done && !(setting.empty() && value.empty())) done = change_number(balancer, setting, value);
-  if (!done) return done.error();
+  SKALD_RETURN_IF_ERROR(done);
   std::string text;
   for (const config::Key* key : balancers::settings_of(balancer)) {
     const std::string* changed =
@@ -132,7 +132,7 @@ Status Controls::change_number(const std::string& balancer, const std::string& s
     return Error{"there is no such setting; `tune " + balancer + "` names all"};
   }
   if (config::Options trial; !value.empty()) {
-    if (Status valid = balancers::change_setting(trial, **key, value); !valid) return valid;
+    SKALD_RETURN_IF_ERROR(balancers::change_setting(trial, **key, value));
   }
   const bool is_count = balancers::is_count(**key);
   change_ = Change{number_key(balancer, **key),

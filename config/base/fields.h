@@ -306,7 +306,7 @@ struct Format {
   template <class T>
   Result<T> decode(std::string_view bytes) const {
     T value{};
-    if (const Status status = read(bytes, value); !status) return status.error();
+    SKALD_RETURN_IF_ERROR(read(bytes, value));
     return value;
   }
 

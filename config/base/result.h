@@ -105,3 +105,9 @@ class [[nodiscard]] Status {
 };
 
 }  // namespace skald
+
+/// Returns the error of this Status or Result, if it has one.
+#define SKALD_RETURN_IF_ERROR(...)                                                               \
+  do {                                                                                           \
+    if (const auto& skald_outcome = (__VA_ARGS__); !skald_outcome) return skald_outcome.error(); \
+  } while (false)

@@ -19,7 +19,7 @@ Status Digests::applied(const Replica& replica, store::DataStore& data) {
       at != reading_.end() && at->second.digest.scrub_ms >= scrub_ms)
     return {};
   auto snapshot = data.snapshot(replica.id());
-  if (!snapshot) return snapshot.error();
+  SKALD_RETURN_IF_ERROR(snapshot);
   reading_[replica.id()] = {{replica.id(), scrub_ms, applier.applied().index},
                             std::move(*snapshot)};
   return {};
@@ -49,7 +49,7 @@ Status Digests::read(const Replicas& replicas) {
   const auto replica = replicas.find(digest.range);
   if (replica == replicas.end()) return {};
   auto chunk = snapshot->read(store::DataSnapshot::Part::kData, from, kDigestSliceBytes);
-  if (!chunk) return chunk.error();
+  SKALD_RETURN_IF_ERROR(chunk);
   for (auto& [key, value] : chunk->items) {
     replica->second->uncompress(key, value);
     put_varint(key, key.size());

@@ -59,13 +59,12 @@ constexpr std::size_t kEntryBytes = 128;
 Result<std::optional<store::Garbage>> tidy(store::DataStore& data, const Tidy& piece) {
   if (piece.compact && !piece.through) return data.compact_some(*piece.compact);
   if (piece.compact || piece.rewrites != Tidy::Rewrites::no) {
-    const Status done = piece.compact ? data.compact(*piece.compact, *piece.through)
-                                      : data.rewrite(piece.rewrites == Tidy::Rewrites::first);
-    if (!done) return done.error();
+    SKALD_RETURN_IF_ERROR(piece.compact ? data.compact(*piece.compact, *piece.through)
+                                        : data.rewrite(piece.rewrites == Tidy::Rewrites::first));
     return std::optional<store::Garbage>();
   }
   auto step = data.collect_garbage(kGarbageAtOnce);
-  if (!step) return step.error();
+  SKALD_RETURN_IF_ERROR(step);
   if (step->emptied) step->emptied->interval.begin.clear();  // with the keys of earlier steps
   return std::move(step->emptied);
 }

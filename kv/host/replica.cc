@@ -39,7 +39,7 @@ void Replica::end() {
 Status Replica::rebuild(store::DataStore& data, std::size_t records, Ready& ready) {
   // Begin a rebuild, or restart one that a newer snapshot has aborted.
   if (!range_->rebuild_is_under_way()) {
-    if (Status begun = begin_rebuild(data); !begun) return begun;
+    SKALD_RETURN_IF_ERROR(begin_rebuild(data));
   }
   if (Status read = read_some(records); !read || rebuild_->records->valid()) return read;
   rebuild_->records.reset();
@@ -54,14 +54,14 @@ Status Replica::begin_rebuild(store::DataStore& data) {
   rebuild_ = std::make_shared<Rebuild>();
   rebuild_->replaced = range_->begin_rebuild();
   auto own = data.iterate({{{}, range_->applier().record().local_space}});
-  if (!own) return own.error();
+  SKALD_RETURN_IF_ERROR(own);
   for (; own->valid(); own->next()) {
     const std::string_view value = own->value();
-    if (Status read = own->status(); !read) return read;
-    if (Status taken = range_->rebuild_local(own->key(), value); !taken) return taken;
+    SKALD_RETURN_IF_ERROR(own->status());
+    SKALD_RETURN_IF_ERROR(range_->rebuild_local(own->key(), value));
   }
   auto records = data.iterate(range_->applier().record().extents);
-  if (!records) return records.error();
+  SKALD_RETURN_IF_ERROR(records);
   rebuild_->records.emplace(std::move(*records));
   return own->status();
 }
@@ -72,8 +72,8 @@ Status Replica::read_some(std::size_t records) {
   for (std::size_t i = 0; i < records && bytes < kSliceBytes && at.valid(); ++i) {
     const std::string_view bulk = bulk_prefix(at.key());
     const range::Record one{at.key(), bulk.empty() ? at.value() : std::string_view()};
-    if (Status read = at.status(); !read) return read;
-    if (Status taken = range_->rebuild_chunk({&one, 1}); !taken) return taken;
+    SKALD_RETURN_IF_ERROR(at.status());
+    SKALD_RETURN_IF_ERROR(range_->rebuild_chunk({&one, 1}));
     bytes += one.value.size();
     bulk.empty() ? at.next() : at.seek(prefix_end(bulk));
   }

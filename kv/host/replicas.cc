@@ -108,9 +108,9 @@ Result<bool> Replicas::apply(store::DataStore& data, Digests& digests, bool has_
     store::DataBatch& batch = host_->apply(id, bytes, [&data] { return data.allocate_space(); });
     maintenance_.applied(batch, find(id));
     if (options_.in_memory && !options_.reads_data) batch.writes.clear();
-    if (const Status written = data.write(batch); !written) return written.error();
+    SKALD_RETURN_IF_ERROR(data.write(batch));
     Replica& replica = *find(id);
-    if (const Status marked = digests.applied(replica, data); !marked) return marked.error();
+    SKALD_RETURN_IF_ERROR(digests.applied(replica, data));
     for (const store::DataWrite& write : batch.writes) {
       if (write.value || options_.in_memory) continue;
       if (const auto bulk = replica.bulk_prefix(write.key); !bulk.empty())

@@ -83,7 +83,7 @@ Result<std::size_t> Snapshots::write_chunk(std::uint64_t now_us, const Fits& fit
   const bool takes = has_room(chunk, bytes, now_us, fits);
   const Result<range::SnapshotAck> ack =
       takes ? receivers_.on_chunk(chunk, host_, now_us) : receivers_.refuse(chunk, host_);
-  if (!ack) return ack.error();
+  SKALD_RETURN_IF_ERROR(ack);
   send(from, true, *ack);
   written_us_ = now_us;
   return written_bytes_ = takes ? bytes : 0;

@@ -78,9 +78,7 @@ Store::Store(Options options, store::DataStore& data, Environment& environment,
 Status Store::open(range::HostStart found) {
   if (found.has_lost_data) condition_ = landscape::Condition::log_only;
   found.has_lost_data = is_log_only();
-  if (Status fits = is_log_only() ? Status() : range::check_logs(found, data_, options_.name);
-      !fits)
-    return fits;
+  SKALD_RETURN_IF_ERROR(is_log_only() ? Status() : range::check_logs(found, data_, options_.name));
   range::add_data(found, data_);
   const bool fresh = found.logs.empty() && found.data.empty();
   auto host = std::make_unique<range::StoreHost>(options_.host, random_.fork());
@@ -532,7 +530,7 @@ Status Store::write_chunk() {
     return !SKALD_GUARD(Guard::kSnapshotFits) ||
            can_catch_up(bytes, environment_.disk_room().for_snapshots(staged_bytes(data_)));
   });
-  if (!written) return written.error();
+  SKALD_RETURN_IF_ERROR(written);
   maintenance_.staged(*written);
   if (host_->counters().discarded > discarded)
     notice(Notice::Level::warning, "a replica discards its outdated data, to make room for a copy");
@@ -680,13 +678,13 @@ bool Store::only_proposes(const range::HostReady& from) {
 
 Status Store::write(const range::HostReady& from) {
   for (const store::DataBatch& batch : from.data) {
-    if (Status s = data_.write(batch); !s) return s;
+    SKALD_RETURN_IF_ERROR(data_.write(batch));
   }
   if (from.flush && options_.in_memory) {
-    if (Status s = data_.flush(); !s) return s;
+    SKALD_RETURN_IF_ERROR(data_.flush());
   }
   for (const store::Space space : from.abandon) {
-    if (Status s = data_.abandon_space(space); !s) return s;
+    SKALD_RETURN_IF_ERROR(data_.abandon_space(space));
   }
   return {};
 }

@@ -200,7 +200,7 @@ Status Applier::apply_user(const ApplyContext& context, const UserCommand& comma
         break;
       }
       Result<MachineResult> done = run_machine(context, command.bytes, result);
-      if (!done) return done.error();
+      SKALD_RETURN_IF_ERROR(done);
       reply.bytes = std::move(done->reply);
       if (is_next) {
         channels_.record(command.channel, command.seq,
@@ -250,7 +250,7 @@ Status Applier::apply_end_epoch(const ApplyContext& context, const EndEpochComma
   // The descriptor tells the caller which keys this confirmation covers.
   reply.descriptors.push_back(descriptor_);
   Result<MachineResult> done = run_machine(context, command.bytes, result);
-  if (!done) return done.error();
+  SKALD_RETURN_IF_ERROR(done);
   reply.bytes = std::move(done->reply);
   result.answers.push_back({context.index, context.term, std::move(reply)});
   return {};

@@ -75,7 +75,7 @@ std::string BackupWriter::end() {
 Status BackupReader::begin() {
   begun_ = true;
   const Result<std::string> line = source_(kFirstLine.size());
-  if (!line) return line.error();
+  SKALD_RETURN_IF_ERROR(line);
   if (*line == kFirstLine) return {};
   if (line->starts_with(kMagic)) return Error{"a later release of Skald has written it"};
   return Error{"it is not a Skald backup"};
@@ -83,19 +83,19 @@ Status BackupReader::begin() {
 
 Result<std::optional<BackupBlock>> BackupReader::next() {
   if (!begun_) {
-    if (Status begun = begin(); !begun) return begun.error();
+    SKALD_RETURN_IF_ERROR(begin());
   }
   const Error cut{"it is truncated: its end is missing"};
   const Error damaged{"it is damaged in block " + std::to_string(blocks_)};
   const Result<std::string> head = source_(kHeadBytes);
-  if (!head) return head.error();
+  SKALD_RETURN_IF_ERROR(head);
   if (head->size() < kHeadBytes) return cut;
   Reader in(*head);
   const std::uint32_t size = in.be32();
   const std::uint8_t kind = in.u8();
   if (size > kMaxBody) return damaged;
   Result<std::string> body = source_(size + kSealBytes);
-  if (!body) return body.error();
+  SKALD_RETURN_IF_ERROR(body);
   if (body->size() < size + kSealBytes) return cut;
   const std::uint32_t seal = Reader(std::string_view(*body).substr(size)).be32();
   body->resize(size);
@@ -103,7 +103,7 @@ Result<std::optional<BackupBlock>> BackupReader::next() {
   Reader rest(*body);
   if (kind == static_cast<std::uint8_t>(Kind::end)) {
     const Result<std::string> more = source_(1);
-    if (!more) return more.error();
+    SKALD_RETURN_IF_ERROR(more);
     if (rest.varint() != blocks_ || !rest.done() || !more->empty()) return damaged;
     return std::optional<BackupBlock>();
   }

@@ -7,7 +7,7 @@ Status RangeCopies::open(const Key& key, BackupRange head, std::uint64_t now_us)
   if (open_.contains(key)) return {};
   if (open_.size() >= kOpenMax) return Error{"too many backups at once"};
   auto snapshot = data_.snapshot(key.second);
-  if (!snapshot) return snapshot.error();
+  SKALD_RETURN_IF_ERROR(snapshot);
   if (*snapshot == nullptr) return Error{"the range is not here"};
   open_[key] = {std::move(head), std::move(*snapshot), now_us};
   return {};
@@ -25,7 +25,7 @@ Result<RangeCopies::Page> RangeCopies::read(const Key& key, std::string_view fro
   found->second.read_us = now_us;
   const auto chunk =
       found->second.snapshot->read(store::DataSnapshot::Part::kData, from, max_bytes);
-  if (!chunk) return chunk.error();
+  SKALD_RETURN_IF_ERROR(chunk);
   Page page;
   for (const store::KeyValue& item : chunk->items) {
     put_record(page.records, {item.key, item.value});

@@ -24,7 +24,7 @@ AppliedIndexes applied_indexes(const store::DataStore& data) {
 
 Result<AppliedIndexes> committed_indexes(store::LogStore& log) {
   const Result<store::LogContents> contents = log.recover();
-  if (!contents) return contents.error();
+  SKALD_RETURN_IF_ERROR(contents);
   AppliedIndexes all;
   for (const auto& [key, one] : contents->replicas)
     all[{key.range, key.replica}] = one.hard_state.commit;
@@ -34,7 +34,7 @@ Result<AppliedIndexes> committed_indexes(store::LogStore& log) {
 Result<std::vector<raft::Entry>> read_entries(store::LogStore& log, const LogFetch& fetch) {
   std::vector<raft::Entry> entries;
   auto stored = log.entries(fetch.key, fetch.from, fetch.to, kFetchBytes);
-  if (!stored) return stored.error();
+  SKALD_RETURN_IF_ERROR(stored);
   for (store::LogEntry& entry : *stored) {
     entries.push_back({entry.term, entry.index, static_cast<raft::EntryKind>(entry.kind),
                        raft::make_payload(std::move(entry.data))});
@@ -45,7 +45,7 @@ Result<std::vector<raft::Entry>> read_entries(store::LogStore& log, const LogFet
 Result<HostStart> read_log(store::LogStore& log, store::StoreNumber number,
                            const AppliedIndexes& applied) {
   Result<store::LogContents> contents = log.recover();
-  if (!contents) return contents.error();
+  SKALD_RETURN_IF_ERROR(contents);
   HostStart found;
   for (auto& [key, replica] : contents->replicas) {
     if (key.store != number) continue;
@@ -57,7 +57,7 @@ Result<HostStart> read_log(store::LogStore& log, store::StoreNumber number,
     if (replica.last_index > replica.base.index) {
       const raft::Index first = skips ? needless - kAppliedEntriesRead : replica.base.index + 1;
       auto entries = log.entries(key, first, replica.last_index + 1, ~0ULL);
-      if (!entries) return entries.error();
+      SKALD_RETURN_IF_ERROR(entries);
       one.entries = std::move(*entries);
     }
     if (skips) {
@@ -85,7 +85,7 @@ Status check_logs(const HostStart& found, const store::DataStore& data, const st
     // parent range replays the split.
     if (!replica && log.log.base.index == 1 && decode_birth(log.log.meta).ok()) continue;
     if (discard_of(log.log)) continue;
-    if (Status s = store::check_replayable(log.key, name, log.log, applied); !s) return s;
+    SKALD_RETURN_IF_ERROR(store::check_replayable(log.key, name, log.log, applied));
   }
   return {};
 }

@@ -53,7 +53,7 @@ Status StoreHost::pass_over(RangeId id, raft::Index index) {
   }
   if (range->raft().stable() < index) return Error{"its log is not synced yet"};
   Result<store::DataBatch> batch = range->pass_over();
-  if (!batch) return batch.error();
+  SKALD_RETURN_IF_ERROR(batch);
   pending_.data.push_back(std::move(*batch));
   pending_.flush = true;
   const raft::Raft& raft = range->raft();

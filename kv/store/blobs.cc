@@ -29,7 +29,7 @@ class Indexer final : public leveldb::WriteBatch::Handler {
 };
 
 Result<std::optional<BlobAddress>> address_in(const Result<std::optional<std::string>>& value) {
-  if (!value) return value.error();
+  SKALD_RETURN_IF_ERROR(value);
   return value->has_value() ? blob_address(**value) : std::nullopt;
 }
 
@@ -40,13 +40,13 @@ Error bad_blob(const std::string& path, std::uint32_t offset) {
 /// Calls `each(record, address)` for all records of the file, be they live or dead.
 Status visit(FileSystem& files, const std::string& path, std::uint64_t number, auto each) {
   const Result<std::string> bytes = read_file(files, path);
-  if (!bytes) return bytes.error();
+  SKALD_RETURN_IF_ERROR(bytes);
   for (BlobAddress at{number}; at.offset < bytes->size(); at.offset += at.size) {
     const std::optional<BlobRecord> record =
         BlobRecord::at(std::string_view(*bytes).substr(at.offset));
     if (!record) return bad_blob(path, at.offset);
     at.size = static_cast<std::uint32_t>(record->bytes.size());
-    if (Status s = each(*record, at); !s) return s;
+    SKALD_RETURN_IF_ERROR(each(*record, at));
   }
   return {};
 }
@@ -110,7 +110,7 @@ void Blobs::load_index() {
 }
 
 Status Blobs::open() {
-  if (Status s = load(); !s) return s;
+  SKALD_RETURN_IF_ERROR(load());
   load_index();
   std::uint64_t bytes = 0;
   for (const auto& [number, file] : ledger_.files()) bytes += file.size;
@@ -119,7 +119,7 @@ Status Blobs::open() {
       return damage(path_of(number) +
                     ": missing or of the wrong size, unless the MANIFEST is damaged");
     if (!options_.mode.verifies || bytes > kVerifyAtOnceBytes) continue;
-    if (Status s = verify(files_, path_of(number)); !s) return s;
+    SKALD_RETURN_IF_ERROR(verify(files_, path_of(number)));
   }
   std::vector<std::string> names;
   files_.list(options_.path, names);
@@ -213,7 +213,7 @@ Status Blobs::write(std::span<const WriteView> writes) {
     bytes += is_large(one) ? one.key.size() + one.value->size() + 16 : 0;
   const bool makes_file = bytes >= options_.blob_file_bytes && bytes < INT32_MAX;
   Draft draft(*this);
-  if (Status s = database_.usable(); !s) return s;
+  SKALD_RETURN_IF_ERROR(database_.usable());
   if (makes_file) draft.file.reserve(bytes);
   KeyFinder erased(database_);
   for (const WriteView& one : writes) {
@@ -236,7 +236,7 @@ Status Blobs::write(std::span<const WriteView> writes) {
 }
 
 Status Blobs::write_file(const Draft& draft) {
-  if (Status s = options_.before_blob(); !s) return s;
+  SKALD_RETURN_IF_ERROR(options_.before_blob());
   const std::string path = path_of(draft.number);
   const int file = files_.create(path);
   if (file < 0) return io_error(path, "create", file);
@@ -255,7 +255,7 @@ Status Blobs::commit(Draft& draft) {
   std::unique_lock lock(mutex_);
   for (const EngineWrite& one : ledger_.take_changes()) draft.add(one.key, one.value);
   lock.unlock();
-  if (Status s = database_.write(draft.batch, false); !s) return s;
+  SKALD_RETURN_IF_ERROR(database_.write(draft.batch, false));
   lock.lock();
   ledger_.written();
   if (Indexer indexer(index_); options_.indexes_blobs && !(index_.empty() && draft.file.empty()))
@@ -269,7 +269,7 @@ Status Blobs::flush() {
   std::unique_lock lock(mutex_);
   const std::uint64_t batches = ledger_.batches();
   lock.unlock();
-  if (Status s = database_.flush(); !s) return s;
+  SKALD_RETURN_IF_ERROR(database_.flush());
   lock.lock();
   const std::vector<std::uint64_t> removable = ledger_.take_removable(batches);
   lock.unlock();
@@ -324,12 +324,12 @@ Result<bool> Blobs::collect(std::uint64_t garbage_max) {
   for (std::size_t next = 0; next < sparse.size();) {
     if (moved >= options_.write_buffer_bytes) return true;
     Draft draft(*this);
-    if (Status s = database_.usable(); !s) return s.error();
+    SKALD_RETURN_IF_ERROR(database_.usable());
     const std::size_t end = std::min(next + kFilesAtOnce, sparse.size());
     while (next < end && draft.file.size() < options_.write_buffer_bytes / 16) {
-      if (Status s = move_live(sparse[next++], draft); !s) return s.error();
+      SKALD_RETURN_IF_ERROR(move_live(sparse[next++], draft));
     }
-    if (Status s = commit(draft); !s) return s.error();
+    SKALD_RETURN_IF_ERROR(commit(draft));
     moved += draft.file.size();
   }
   return false;

@@ -62,7 +62,7 @@ Result<DataSnapshot::Chunk> DataSnapshot::read(Part part, std::string_view from,
     return Error{"the snapshot of range " + hex_id(record_.range.value) + " has ended"};
   }
   Result<std::unique_ptr<EngineCursor>> cursor = engine_.cursor(snapshot_.get());
-  if (!cursor) return cursor.error();
+  SKALD_RETURN_IF_ERROR(cursor);
   const Extents local = {{.interval = {}, .space = record_.local_space}};
   DataCursor at(std::move(*cursor), part == Part::kLocal ? local : record_.extents);
   Chunk chunk;

@@ -82,7 +82,7 @@ Status verify_file(FileSystem& disk, const std::string& path, std::uint64_t sync
   if (name.ends_with(".blob")) return Blobs::verify(disk, path);
   Result<std::string> content =
       name == "CURRENT" ? current_manifest(disk, directory_of(path)) : read_file(disk, path);
-  if (!content) return content.error();
+  SKALD_RETURN_IF_ERROR(content);
   if (name == "CURRENT") return {};
   content->resize(synced);
   const bool is_sound = is_of_database(name)
@@ -134,9 +134,9 @@ Result<std::unique_ptr<DataDirectory>> DataDirectory::open(FileSystem& files, st
 Result<std::unique_ptr<DataDirectory>> DataDirectory::open_damaged(FileSystem& files,
                                                                    std::string path, NodeId fresh) {
   std::unique_ptr<DataDirectory> directory(new DataDirectory(files, std::move(path)));
-  if (Status s = ensure_directory(files, directory->path_); !s) return s.error();
-  if (Status s = directory->take_lock(); !s) return s.error();
-  if (Status s = directory->read_files(fresh); !s) return s.error();
+  SKALD_RETURN_IF_ERROR(ensure_directory(files, directory->path_));
+  SKALD_RETURN_IF_ERROR(directory->take_lock());
+  SKALD_RETURN_IF_ERROR(directory->read_files(fresh));
   return directory;
 }
 
@@ -192,7 +192,7 @@ Status DataDirectory::read_format() {
     return {};  // a new directory; FORMAT is always written before NODE and the log
   }
   const Result<std::string> content = read_file(files_, file);
-  if (!content) return content.error();
+  SKALD_RETURN_IF_ERROR(content);
   // A later release may use another checksum, so check the version first.
   std::istringstream lines(*content);
   std::string line;
@@ -247,11 +247,11 @@ Status DataDirectory::read_node(NodeId fresh) {
     }
     // Write the FORMAT file first. Otherwise a crash could leave a NODE file without FORMAT, and
     // the next start would refuse the directory.
-    if (Status s = write_format(); !s) return s;
+    SKALD_RETURN_IF_ERROR(write_format());
     return write_node(fresh);
   }
   const Result<std::string> content = read_file(files_, file);
-  if (!content) return content.error();
+  SKALD_RETURN_IF_ERROR(content);
   const std::optional<std::string> text = unsealed(*content);
   const bool good =
       text.has_value() && text->starts_with(kNodeWords) && text->ends_with('\n') &&
@@ -264,7 +264,7 @@ Status DataDirectory::read_node(NodeId fresh) {
 Status DataDirectory::write_node(NodeId node) {
   SKALD_ASSERT(node.value != 0);
   const std::string text = std::string(kNodeWords) + hex_id(node.value) + "\n";
-  if (Status s = replace_file(files_, path_ + "/NODE", sealed(text)); !s) return s;
+  SKALD_RETURN_IF_ERROR(replace_file(files_, path_ + "/NODE", sealed(text)));
   node_ = node;
   return {};
 }
@@ -276,7 +276,7 @@ Status DataDirectory::read_cluster(NodeId fresh) {
     return damage(file + ": missing, in the data directory of a cluster's node");
   }
   const Result<std::string> content = read_file(files_, file);
-  if (!content) return content.error();
+  SKALD_RETURN_IF_ERROR(content);
   const std::optional<std::string> text = unsealed(*content);
   std::istringstream words(text.value_or(""));
   std::string what, state, number;
@@ -290,7 +290,7 @@ Status DataDirectory::read_cluster(NodeId fresh) {
 Status DataDirectory::write_cluster(std::string_view state, ClusterId cluster) {
   std::string text(kClusterWords);
   text.append(state).append(" ").append(hex_id(cluster.value)).append("\n");
-  if (Status s = replace_file(files_, path_ + "/CLUSTER", sealed(std::move(text))); !s) return s;
+  SKALD_RETURN_IF_ERROR(replace_file(files_, path_ + "/CLUSTER", sealed(std::move(text))));
   cluster_ = cluster;
   return {};
 }
@@ -299,7 +299,7 @@ Status DataDirectory::read_list(const ListFile& list, std::vector<std::string>& 
   const std::string file = path_ + list.name;
   if (!files_.exists(file)) return {};
   const Result<std::string> content = read_file(files_, file);
-  if (!content) return content.error();
+  SKALD_RETURN_IF_ERROR(content);
   const std::optional<std::string> text = unsealed(*content);
   std::istringstream lines(text.value_or(""));
   std::string line;
@@ -317,7 +317,7 @@ Status DataDirectory::write_list(const ListFile& list, std::vector<std::string> 
     SKALD_ASSERT(!line.contains('\n'));
     text += line + "\n";
   }
-  if (Status s = replace_file(files_, path_ + list.name, sealed(std::move(text))); !s) return s;
+  SKALD_RETURN_IF_ERROR(replace_file(files_, path_ + list.name, sealed(std::move(text))));
   into = std::move(lines);
   return {};
 }
@@ -334,7 +334,7 @@ Result<std::string> DataDirectory::read_counters() {
   const std::string file = path_ + "/COUNTERS";
   if (!files_.exists(file)) return std::string();
   const Result<std::string> content = read_file(files_, file);
-  if (!content) return content.error();
+  SKALD_RETURN_IF_ERROR(content);
   if (std::optional<std::string> text = unsealed(*content)) return std::move(*text);
   return damage(file + ": damaged");
 }
@@ -348,7 +348,7 @@ Result<StoredClock> DataDirectory::read_clock() {
   StoredClock clock;
   if (!files_.exists(file)) return clock;
   const Result<std::string> content = read_file(files_, file);
-  if (!content) return content.error();
+  SKALD_RETURN_IF_ERROR(content);
   std::istringstream words(unsealed(*content).value_or(""));
   std::string what, number;
   // Older files end after `number`.
@@ -374,16 +374,16 @@ Status DataDirectory::begin_founding(ClusterId cluster) {
 Status DataDirectory::join(ClusterId cluster) {
   // Write nothing if the directory has already joined, because the disk may be full.
   if (cluster == cluster_ && databases_.contains(kClusterName)) return {};
-  if (Status s = write_cluster(kMember, cluster); !s) return s;
+  SKALD_RETURN_IF_ERROR(write_cluster(kMember, cluster));
   return databases_.contains(kClusterName) ? Status{} : remember(kClusterName);
 }
 
 /// Marks the CLUSTER file as "founding" before it deletes anything. If the process crashes halfway,
 /// the next start sees this mark and finishes emptying the directory.
 Status DataDirectory::empty(NodeId fresh) {
-  if (Status s = write_cluster(kFounding, cluster_ ? cluster_ : ClusterId{1}); !s) return s;
+  SKALD_RETURN_IF_ERROR(write_cluster(kFounding, cluster_ ? cluster_ : ClusterId{1}));
   databases_.clear();
-  if (Status s = write_format(); !s) return s;
+  SKALD_RETURN_IF_ERROR(write_format());
   std::vector<std::string> names;
   if (const int listed = files_.list(path_, names); listed < 0) {
     return io_error(path_, "list", listed);
@@ -391,9 +391,9 @@ Status DataDirectory::empty(NodeId fresh) {
   for (const std::string& name : names) {
     if (name == "LOCK" || name == "FORMAT" || name == "NODE" || name == "CLUSTER") continue;
     if (("/" + name).starts_with(kSetAside)) continue;
-    if (Status s = remove_all(path_ + "/" + name); !s) return s;
+    SKALD_RETURN_IF_ERROR(remove_all(path_ + "/" + name));
   }
-  if (Status s = write_node(fresh); !s) return s;
+  SKALD_RETURN_IF_ERROR(write_node(fresh));
   cluster_ = {};
   members_.clear();
   removed_.clear();
@@ -416,16 +416,16 @@ Status DataDirectory::set_aside() {
     }
     return {};
   };
-  if (Status s = ensure_directory(files_, part); !s) return s;
+  SKALD_RETURN_IF_ERROR(ensure_directory(files_, part));
   for (const std::string_view file : kCheckedFiles) {
     const std::string name = "/" + std::string(file);
     const Result<std::string> content = read_file(files_, path_ + name);
     if (!content && !content.error().is_damage) return content.error();
-    if (Status s = content ? replace_file(files_, part + name, *content) : Status(); !s) return s;
+    SKALD_RETURN_IF_ERROR(content ? replace_file(files_, part + name, *content) : Status());
   }
   for (const char* name : {"/log", "/stores"}) {
     if (!files_.exists(path_ + name) || files_.exists(part + name)) continue;
-    if (Status s = move(path_ + name, part + name); !s) return s;
+    SKALD_RETURN_IF_ERROR(move(path_ + name, part + name));
   }
   return move(part, path_ + kSetAside);
 }
@@ -433,19 +433,19 @@ Status DataDirectory::set_aside() {
 /// The node's old id must never vote with an empty log. So FORMAT misses the databases until NODE
 /// has the new one.
 Status DataDirectory::rebuild(NodeId fresh, ClusterId cluster, std::uint64_t now_ms) {
-  if (Status s = files_.exists(path_ + kBeingSetAside) ? set_aside() : Status(); !s) return s;
+  SKALD_RETURN_IF_ERROR(files_.exists(path_ + kBeingSetAside) ? set_aside() : Status());
   for (const char* name : {"/log.synced", "/log", "/stores", "/COUNTERS"}) {
-    if (Status s = files_.exists(path_ + name) ? remove_all(path_ + name) : Status(); !s) return s;
+    SKALD_RETURN_IF_ERROR(files_.exists(path_ + name) ? remove_all(path_ + name) : Status());
     if (const int synced = files_.sync_directory(path_); synced < 0)
       return io_error(path_, "sync directory", synced);
   }
   if (!read_clock()) files_.remove(path_ + "/CLOCK");  // the other nodes have the time
-  if (Status s = set_members(members_); !s) return s;
-  if (Status s = set_removed(removed_); !s) return s;
-  if (Status s = write_cluster(kMember, cluster); !s) return s;
-  if (Status s = write_node(fresh); !s) return s;
+  SKALD_RETURN_IF_ERROR(set_members(members_));
+  SKALD_RETURN_IF_ERROR(set_removed(removed_));
+  SKALD_RETURN_IF_ERROR(write_cluster(kMember, cluster));
+  SKALD_RETURN_IF_ERROR(write_node(fresh));
   databases_.clear();
-  if (Status s = remember(kClusterName); !s) return s;
+  SKALD_RETURN_IF_ERROR(remember(kClusterName));
   return replace_file(files_, path_ + "/REBUILT", sealed(std::to_string(now_ms) + "\n"));
 }
 
@@ -462,7 +462,7 @@ Status DataDirectory::remove_all(const std::string& path) {
     return io_error(path, "remove", listed);
   }
   for (const std::string& name : names) {
-    if (Status s = remove_all(path + "/" + name); !s) return s;
+    SKALD_RETURN_IF_ERROR(remove_all(path + "/" + name));
   }
   const int gone = files_.remove_directory(path);
   return gone < 0 ? Status(io_error(path, "remove", gone)) : Status{};
@@ -474,7 +474,7 @@ Result<std::unique_ptr<LogStore>> DataDirectory::open_log(DiskLogOptions options
   files_.add_existing(options.path);
   Result<std::unique_ptr<LogStore>> log = open_disk_log(files_, options);
   if (!log || options.must_exist) return log;
-  if (Status s = remember("log"); !s) return s.error();
+  SKALD_RETURN_IF_ERROR(remember("log"));
   return log;
 }
 
@@ -490,9 +490,9 @@ Result<std::unique_ptr<DataStore>> DataDirectory::open_store(const std::string& 
   files_.add_existing(options.path);
   options.before_blob = [this] { return announce_blobs(); };
   Result<std::unique_ptr<Engine>> engine = open_disk_engine(files_, options);
-  if (!engine) return engine.error();
+  SKALD_RETURN_IF_ERROR(engine);
   if (!options.must_exist) {
-    if (Status s = remember(database); !s) return s.error();
+    SKALD_RETURN_IF_ERROR(remember(database));
   }
   return DataStore::open(std::move(*engine));
 }

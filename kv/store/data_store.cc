@@ -38,7 +38,7 @@ DataStore::DataStore(std::unique_ptr<Engine> engine) : engine_(std::move(engine)
 
 Result<std::unique_ptr<DataStore>> DataStore::open(std::unique_ptr<Engine> engine) {
   std::unique_ptr<DataStore> store(new DataStore(std::move(engine)));
-  if (Status s = store->load(); !s) return s.error();
+  SKALD_RETURN_IF_ERROR(store->load());
   return store;
 }
 
@@ -46,12 +46,12 @@ Status DataStore::load() {
   Catalog catalog;
   {
     Result<std::unique_ptr<EngineCursor>> cursor = engine_->cursor(nullptr);
-    if (!cursor) return cursor.error();
+    SKALD_RETURN_IF_ERROR(cursor);
     EngineCursor& at = **cursor;
     const std::string end = physical_end(0, std::nullopt);
     for (at.seek(physical_key(0, {})); at.valid() && at.key() < end; at.next()) {
       const std::string_view key = at.key().substr(sizeof(Space));
-      if (Status s = catalog.load(key, at.value()); !s) return s;
+      SKALD_RETURN_IF_ERROR(catalog.load(key, at.value()));
     }
     if (!at.status().ok()) return at.status();
   }
@@ -80,7 +80,7 @@ Status DataStore::reopen() {
     }
     snapshots_.clear();
   }
-  if (Status s = engine_->reopen(); !s) return s;
+  SKALD_RETURN_IF_ERROR(engine_->reopen());
   return load();
 }
 
@@ -102,7 +102,7 @@ Status DataStore::commit() {
 
 Status DataStore::write(const DataBatch& batch) {
   const std::lock_guard order(order_);
-  if (Status s = engine_->status(); !s) return s;
+  SKALD_RETURN_IF_ERROR(engine_->status());
   std::size_t key_bytes = 0;
   for (const DataWrite& write : batch.writes) key_bytes += sizeof(Space) + write.key.size();
   keys_.resize(key_bytes);
@@ -145,7 +145,7 @@ void DataStore::get_each(std::span<const std::pair<Space, std::string>> keys, Ea
 
 Result<DataCursor> DataStore::iterate(const Extents& extents) {
   Result<std::unique_ptr<EngineCursor>> cursor = engine_->cursor(nullptr);
-  if (!cursor) return cursor.error();
+  SKALD_RETURN_IF_ERROR(cursor);
   return DataCursor(std::move(*cursor), extents);
 }
 
@@ -183,13 +183,13 @@ std::optional<Applied> DataStore::flushed(RangeId range) const {
 Status DataStore::flush() {
   // Here it keeps pace with the writes. It comes first, so that the flush covers those made
   // meanwhile.
-  if (Status s = engine_->collect_blobs(); !s) return s;
+  SKALD_RETURN_IF_ERROR(engine_->collect_blobs());
   std::map<RangeId, std::pair<ReplicaId, Applied>> covered;
   std::uint64_t batches = 0;
   {
     // Hold order_, so that the catalog and the engine contain the same writes.
     const std::lock_guard order(order_);
-    if (Status s = engine_->status(); !s) return s;
+    SKALD_RETURN_IF_ERROR(engine_->status());
     const std::lock_guard lock(mutex_);
     batches = counters_.batches;
     if (batches == flushed_batches_) return {};
@@ -197,7 +197,7 @@ Status DataStore::flush() {
       covered[range] = {catalog_.replicas().at(range).replica, applied};
     }
   }
-  if (Status s = engine_->flush(); !s) return s;
+  SKALD_RETURN_IF_ERROR(engine_->flush());
   const std::lock_guard lock(mutex_);
   flushed_ = std::move(covered);
   flushed_batches_ = batches;
@@ -213,7 +213,7 @@ Space DataStore::allocate_space() {
 
 Status DataStore::abandon_space(Space space) {
   const std::lock_guard order(order_);
-  if (Status s = engine_->status(); !s) return s;
+  SKALD_RETURN_IF_ERROR(engine_->status());
   {
     const std::lock_guard lock(mutex_);
     catalog_.abandon_space(space);
@@ -246,7 +246,7 @@ bool DataStore::has_snapshots() const {
 
 Result<std::shared_ptr<DataSnapshot>> DataStore::snapshot(RangeId range) {
   const std::lock_guard order(order_);
-  if (Status s = engine_->status(); !s) return s.error();
+  SKALD_RETURN_IF_ERROR(engine_->status());
   const std::lock_guard lock(mutex_);
   const auto record = catalog_.replicas().find(range);
   const auto applied = catalog_.applied().find(range);
@@ -261,7 +261,7 @@ Result<std::shared_ptr<DataSnapshot>> DataStore::snapshot(RangeId range) {
 
 Result<DataStore::GarbageStep> DataStore::collect_garbage(std::uint64_t max_keys) {
   const std::lock_guard order(order_);
-  if (Status s = engine_->status(); !s) return s.error();
+  SKALD_RETURN_IF_ERROR(engine_->status());
   std::uint64_t number = 0;
   Garbage garbage;
   {
@@ -271,7 +271,7 @@ Result<DataStore::GarbageStep> DataStore::collect_garbage(std::uint64_t max_keys
     garbage = catalog_.garbage().begin()->second;
   }
   Result<DataCursor> at = iterate({{garbage.interval, garbage.space}});
-  if (!at) return at.error();
+  SKALD_RETURN_IF_ERROR(at);
   std::vector<std::string> keys;
   for (; at->valid() && keys.size() < max_keys; at->next()) {
     keys.push_back(physical_key(garbage.space, at->key()));
@@ -288,7 +288,7 @@ Result<DataStore::GarbageStep> DataStore::collect_garbage(std::uint64_t max_keys
     step.more = !catalog_.garbage().empty();
   }
   for (const std::string& key : keys) writes_.push_back({key, std::nullopt});
-  if (Status s = commit(); !s) return s.error();
+  SKALD_RETURN_IF_ERROR(commit());
   return step;
 }
 
@@ -306,7 +306,7 @@ Result<std::optional<Garbage>> DataStore::compact_some(const Garbage& all) {
   const std::string end = physical_end(all.space, all.interval.end);
   const std::string until = engine_->slice_end(begin, end);
   const bool has_rest = until != end && until.starts_with(physical_key(all.space, {}));
-  if (Status s = engine_->compact(begin, has_rest ? until : end); !s) return s.error();
+  SKALD_RETURN_IF_ERROR(engine_->compact(begin, has_rest ? until : end));
   if (!has_rest) return std::optional<Garbage>();
   return std::optional(Garbage{all.space, {until.substr(sizeof(Space)), all.interval.end}});
 }

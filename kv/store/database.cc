@@ -141,9 +141,9 @@ Status Database::open() {
 
 Status Database::open_clean() {
   const std::string current = options_.path + "/CURRENT";
-  if (Status s = ensure_directory(files_, options_.path); !s) return s;
+  SKALD_RETURN_IF_ERROR(ensure_directory(files_, options_.path));
   if (files_.exists(current)) {
-    if (Status s = mend_record_logs(files_, options_.path, !options_.discard_logs); !s) return s;
+    SKALD_RETURN_IF_ERROR(mend_record_logs(files_, options_.path, !options_.discard_logs));
   } else if (options_.must_exist) {
     return damage(current + ": missing, in a data directory that has been in use");
   }
@@ -170,7 +170,7 @@ Status Database::open_clean() {
   db_.reset(db);
   if (!status.ok()) return explain("open", status);
   backlog_.watch(db);
-  if (Status s = options_.mode.verifies ? verify_tables() : Status(); !s) return s;
+  SKALD_RETURN_IF_ERROR(options_.mode.verifies ? verify_tables() : Status());
   if (options_.mode.only_looks) return {};
   hold_.reset();
   settle();
@@ -189,7 +189,7 @@ Status Database::verify_tables() {
   for (const std::string& name : names) bytes += files_.size(options_.path + "/" + name);
   if (std::cmp_greater(bytes, kVerifyAtOnceBytes)) return {};
   for (const std::string& name : names) {
-    if (Status s = TableFile::verify(files_, options_.path + "/" + name); !s) return s;
+    SKALD_RETURN_IF_ERROR(TableFile::verify(files_, options_.path + "/" + name));
   }
   return {};
 }
@@ -233,7 +233,7 @@ std::uint64_t Database::memory_bytes() {
 }
 
 Status Database::write(leveldb::WriteBatch& batch, bool sync) {
-  if (Status s = usable(); !s) return s;
+  SKALD_RETURN_IF_ERROR(usable());
   leveldb::WriteOptions options;
   options.sync = sync;
   const std::lock_guard lock(writing_);
@@ -261,7 +261,7 @@ Status Database::probe() {
 /// LevelDB has no call for this. CompactRange() would flush, too, but then wait for any running
 /// compaction.
 Status Database::flush() {
-  if (Status s = usable(); !s) return s;
+  SKALD_RETURN_IF_ERROR(usable());
   const DiskEnv::Release release(*env_);
   // A write without a batch begins a new memtable, unless it is grouped with another write.
   std::unique_lock lock(writing_);
@@ -271,7 +271,7 @@ Status Database::flush() {
   lock.unlock();
   settle();
   do {
-    if (Status s = probe(); !s) return s;
+    SKALD_RETURN_IF_ERROR(probe());
   } while (!env_->await_flushes_before(log));
   return probe();
 }
@@ -301,13 +301,13 @@ Status Database::span(std::string_view begin, std::string_view end) {
 }
 
 Status Database::compact(std::string_view begin, std::string_view end) {
-  if (Status s = flush(); !s) return s;
+  SKALD_RETURN_IF_ERROR(flush());
   const std::uint64_t written_before = written_bytes_;
   const auto ends = slice_ends(*db_, begin, end, kSliceTables * options_.file_bytes_max);
   for (const std::string& until : ends) {
     // Begin before span(), whose write waits for any other. So no earlier failure is on its way.
     const DiskEnv::Compaction compaction(*env_);
-    if (Status s = span(begin, until); !s) return s;
+    SKALD_RETURN_IF_ERROR(span(begin, until));
     const DiskEnv::Release release(*env_);
     const leveldb::Slice first(begin.data(), begin.size());
     const leveldb::Slice last(until);
@@ -319,7 +319,7 @@ Status Database::compact(std::string_view begin, std::string_view end) {
   cache_->Prune();
   // LevelDB keeps replaced tables that a reader was using until its next flush. In a busy database,
   // that comes soon enough.
-  if (Status s = probe(); !s) return s;
+  SKALD_RETURN_IF_ERROR(probe());
   return written_bytes_ - written_before < kBusyBytes ? flush() : Status();
 }
 

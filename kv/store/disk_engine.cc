@@ -106,7 +106,7 @@ class DiskEngine final : public Engine {
         cache_bytes_max_(options.write_buffer_bytes / 8) {}
 
   Status apply(const std::vector<WriteView>& writes) override {
-    if (Status s = status(); !s) return s;
+    SKALD_RETURN_IF_ERROR(status());
     {
       const std::lock_guard lock(mutex_);
       cache_.add_all(writes);
@@ -116,7 +116,7 @@ class DiskEngine final : public Engine {
   }
 
   Result<std::optional<std::string>> get(std::string_view key) override {
-    if (Status s = status(); !s) return s.error();
+    SKALD_RETURN_IF_ERROR(status());
     {
       const std::lock_guard lock(mutex_);
       for (const WriteCache* cache : {&cache_, &leaving_}) {
@@ -128,7 +128,7 @@ class DiskEngine final : public Engine {
     const auto address = value.ok() && value->has_value() ? blob_address(**value) : std::nullopt;
     if (!address) return value;
     Result<std::string> blob = blobs_.read(key, *address);
-    if (!blob) return blob.error();
+    SKALD_RETURN_IF_ERROR(blob);
     return std::optional(std::move(*blob));
   }
 
@@ -158,7 +158,7 @@ class DiskEngine final : public Engine {
   }
 
   Result<std::unique_ptr<EngineCursor>> cursor(const EngineSnapshot* snapshot) override {
-    if (Status s = snapshot == nullptr ? write_back() : status(); !s) return s.error();
+    SKALD_RETURN_IF_ERROR(snapshot == nullptr ? write_back() : status());
     leveldb::ReadOptions read = checked_read();
     const auto* const of = static_cast<const DiskSnapshot*>(snapshot);
     if (of != nullptr) read.snapshot = of->at;
@@ -167,7 +167,7 @@ class DiskEngine final : public Engine {
   }
 
   Status flush() override {
-    if (Status s = write_back(); !s) return s;
+    SKALD_RETURN_IF_ERROR(write_back());
     return blobs_.flush();
   }
   Status collect_blobs() override {
@@ -181,22 +181,22 @@ class DiskEngine final : public Engine {
     return status() ? database_.slice_end(begin, end) : std::string(end);
   }
   Status compact(std::string_view begin, std::string_view end) override {
-    if (Status s = write_back(); !s) return s;
-    if (Status s = blobs_.remove_dead(); !s) return s;  // room for the moves
-    if (!soundness()) return {};  // meeting the damage again would stop all writes
+    SKALD_RETURN_IF_ERROR(write_back());
+    SKALD_RETURN_IF_ERROR(blobs_.remove_dead());  // room for the moves
+    if (!soundness()) return {};                  // meeting the damage again would stop all writes
     // New garbage may come as fast as it goes, so each value moves about once at most.
     for (std::uint64_t steps = 2 + blobs_.live_bytes({}, BlobLedger::kPrefix) / memtable_bytes_;
          steps > 0; --steps) {
       const Result<bool> more =
           blobs_.collect(std::min<std::uint64_t>(tolerated_garbage(), garbage_max_));
-      if (!more) return more.error();
-      if (Status s = blobs_.remove_dead(); !s) return s;
+      SKALD_RETURN_IF_ERROR(more);
+      SKALD_RETURN_IF_ERROR(blobs_.remove_dead());
       if (!*more) break;
     }
     return database_.compact(begin, end);
   }
   Result<bool> rewrite(bool is_first) override {
-    if (Status s = write_back(); !s) return s.error();
+    SKALD_RETURN_IF_ERROR(write_back());
     if (is_first) {
       blobs_.condemn_garbage();
       rewrite_from_.emplace();
@@ -204,10 +204,10 @@ class DiskEngine final : public Engine {
     if (const Result<bool> more = blobs_.collect(UINT64_MAX); !more) return more;
     if (rewrite_from_) {
       const std::string end = database_.slice_end(*rewrite_from_, {});
-      if (Status s = database_.compact(*rewrite_from_, end); !s) return s.error();
+      SKALD_RETURN_IF_ERROR(database_.compact(*rewrite_from_, end));
       rewrite_from_ = end.empty() ? std::nullopt : std::optional(end);
     }
-    if (Status s = blobs_.flush(); !s) return s.error();
+    SKALD_RETURN_IF_ERROR(blobs_.flush());
     return rewrite_from_ || blobs_.has_condemned();
   }
 
@@ -244,7 +244,7 @@ class DiskEngine final : public Engine {
   Status reopen() override {
     const std::lock_guard writer(writer_mutex_);
     if (writing_.valid()) static_cast<void>(writing_.get());
-    if (Status opened = database_.open(); !opened) return opened;
+    SKALD_RETURN_IF_ERROR(database_.open());
     if (Status opened = blobs_.open(); !opened) return database_.poison(opened.error());
     const std::lock_guard lock(mutex_);
     cache_.clear();
@@ -260,7 +260,7 @@ class DiskEngine final : public Engine {
   /// Returns once LevelDB has all writes so far.
   Status write_back() {
     const std::lock_guard writer(writer_mutex_);
-    if (Status s = detach_cache(); !s) return s;
+    SKALD_RETURN_IF_ERROR(detach_cache());
     return write_leaving();
   }
 
@@ -268,15 +268,15 @@ class DiskEngine final : public Engine {
   /// Raft's ticks. Waits only if the previous write-back has not ended.
   Status begin_write_back() {
     const std::lock_guard writer(writer_mutex_);
-    if (Status s = detach_cache(); !s) return s;
+    SKALD_RETURN_IF_ERROR(detach_cache());
     writing_ = std::async([this] { return write_leaving(); });
     return {};
   }
 
   /// Moves the cached writes to `leaving_`. Requires: `writer_mutex_` is held.
   Status detach_cache() {
-    if (Status s = writing_.valid() ? writing_.get() : Status(); !s) return s;
-    if (Status s = status(); !s) return s;
+    SKALD_RETURN_IF_ERROR(writing_.valid() ? writing_.get() : Status());
+    SKALD_RETURN_IF_ERROR(status());
     const std::lock_guard lock(mutex_);
     std::swap(cache_, leaving_);
     return {};
@@ -285,7 +285,7 @@ class DiskEngine final : public Engine {
   /// Writes one batch, so that LevelDB always has the state after some apply().
   Status write_leaving() {
     if (leaving_.bytes() == 0) return {};
-    if (Status written = blobs_.write(leaving_.sorted()); !written) return written;
+    SKALD_RETURN_IF_ERROR(blobs_.write(leaving_.sorted()));
     const std::lock_guard lock(mutex_);
     leaving_.clear();
     return {};
@@ -308,7 +308,7 @@ class DiskEngine final : public Engine {
 
 Result<std::unique_ptr<Engine>> open_disk_engine(FileSystem& files, const DiskEngineOptions& o) {
   auto engine = std::make_unique<DiskEngine>(files, o);
-  if (Status s = engine->reopen(); !s) return s.error();
+  SKALD_RETURN_IF_ERROR(engine->reopen());
   return std::unique_ptr<Engine>(std::move(engine));
 }
 

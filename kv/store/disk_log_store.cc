@@ -37,7 +37,7 @@ class DiskLogStore final : public LogStore {
     return commit(set, options_.deletes_per_commit);
   }
   Status collect_garbage(std::uint64_t max_entries) override {
-    if (Status s = status(); !s) return s;
+    SKALD_RETURN_IF_ERROR(status());
     if (counters().garbage_entries == 0) return {};
     return commit({}, max_entries);
   }
@@ -52,7 +52,7 @@ class DiskLogStore final : public LogStore {
                                         std::uint64_t max_bytes) override;
   Status note_idle() override {
     builder_.shrink();
-    if (Status s = status(); !s) return s;
+    SKALD_RETURN_IF_ERROR(status());
     return sync_note();
   }
   Status status() const override {
@@ -126,7 +126,7 @@ Status DiskLogStore::reopen() {
                                 .mode = options_.mode,
                                 .hold_background = options_.hold_background});
   }
-  if (Status s = database_->open(); !s) return s;
+  SKALD_RETURN_IF_ERROR(database_->open());
   if (Status s = load(); !s) return database_->poison(s.error());
   return {};
 }
@@ -156,7 +156,7 @@ Status DiskLogStore::load_sequence() {
   std::uint64_t known = 0;
   if (options_.must_exist || has_loaded_ || sequence_ > 0) {
     const Result<std::uint64_t> noted = synced_.read();
-    if (!noted) return noted.error();
+    SKALD_RETURN_IF_ERROR(noted);
     known = *noted;
   }
   if (sequence_ < known) {
@@ -186,7 +186,7 @@ Status DiskLogStore::load_last_index(leveldb::Iterator& at, const ReplicaKey& wh
 }
 
 Status DiskLogStore::load() {
-  if (Status s = load_sequence(); !s) return s;
+  SKALD_RETURN_IF_ERROR(load_sequence());
   has_loaded_ = true;
   StoredLogs logs;
   Graves graves;
@@ -224,13 +224,13 @@ Status DiskLogStore::load() {
     graves[{*who, *start}] = *garbage;
     return Status();
   };
-  if (Status s = for_each(Tag::kBase, on_base); !s) return s;
-  if (Status s = for_each(Tag::kHardState, on_hard_state); !s) return s;
-  if (Status s = for_each(Tag::kMeta, on_meta); !s) return s;
-  if (Status s = for_each(Tag::kGarbage, on_garbage); !s) return s;
+  SKALD_RETURN_IF_ERROR(for_each(Tag::kBase, on_base));
+  SKALD_RETURN_IF_ERROR(for_each(Tag::kHardState, on_hard_state));
+  SKALD_RETURN_IF_ERROR(for_each(Tag::kMeta, on_meta));
+  SKALD_RETURN_IF_ERROR(for_each(Tag::kGarbage, on_garbage));
   const std::unique_ptr<leveldb::Iterator> at(database_->db().NewIterator(checked_read()));
   for (auto& [who, log] : logs) {
-    if (Status s = load_last_index(*at, who, log); !s) return s;
+    SKALD_RETURN_IF_ERROR(load_last_index(*at, who, log));
   }
   const std::lock_guard lock(mutex_);
   logs_ = std::move(logs);
@@ -240,7 +240,7 @@ Status DiskLogStore::load() {
 }
 
 Result<LogContents> DiskLogStore::recover() {
-  if (Status s = status(); !s) return s.error();
+  SKALD_RETURN_IF_ERROR(status());
   LogContents contents;
   {
     const std::lock_guard lock(mutex_);
@@ -252,12 +252,12 @@ Result<LogContents> DiskLogStore::recover() {
         contents.records.push_back({store, std::string(key.substr(2)), std::string(value)});
         return Status();
       });
-  if (!read) return read.error();
+  SKALD_RETURN_IF_ERROR(read);
   return contents;
 }
 
 Status DiskLogStore::commit(const WriteSet& set, std::uint64_t deletes) {
-  if (Status s = status(); !s) return s;
+  SKALD_RETURN_IF_ERROR(status());
   Status written = write(set, deletes, builder_);
   builder_.clear();
   return written;
@@ -277,7 +277,7 @@ Status DiskLogStore::write(const WriteSet& set, std::uint64_t deletes, CommitBui
            (write.hard_state->term != before.term || write.hard_state->vote != before.vote);
   });
   hide_replaced(builder);
-  if (Status s = database_->write(batch, true); !s) return s;
+  SKALD_RETURN_IF_ERROR(database_->write(batch, true));
   ++sequence_;
   {
     const std::lock_guard lock(mutex_);
@@ -350,7 +350,7 @@ void DiskLogStore::count_garbage() {
 
 Result<std::vector<LogEntry>> DiskLogStore::entries(const ReplicaKey& who, std::uint64_t from,
                                                     std::uint64_t to, std::uint64_t max_bytes) {
-  if (Status s = status(); !s) return s.error();
+  SKALD_RETURN_IF_ERROR(status());
   std::vector<LogEntry> result;
   std::unique_ptr<leveldb::Iterator> at;
   {
@@ -384,7 +384,7 @@ Result<std::vector<LogEntry>> DiskLogStore::entries(const ReplicaKey& who, std::
 
 Result<std::unique_ptr<LogStore>> open_disk_log(FileSystem& files, DiskLogOptions options) {
   auto store = std::make_unique<DiskLogStore>(files, std::move(options));
-  if (Status s = store->reopen(); !s) return s.error();
+  SKALD_RETURN_IF_ERROR(store->reopen());
   return std::unique_ptr<LogStore>(std::move(store));
 }
 

@@ -43,7 +43,7 @@ void LastSynced::close() {
 
 Result<std::uint64_t> LastSynced::read() const {
   const Result<std::string> content = read_file(files_, path_);
-  if (!content) return content.error();
+  SKALD_RETURN_IF_ERROR(content);
   std::optional<std::uint64_t> highest;
   for (std::size_t at = 0; at < content->size(); at += kRecord) {
     const auto sequence = decode(std::string_view(*content).substr(at, kRecord));

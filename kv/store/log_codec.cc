@@ -77,7 +77,7 @@ std::string encode_sequence(std::uint64_t sequence) {
 Result<std::uint64_t> decode_sequence(std::string_view value) {
   std::uint64_t sequence = 0;
   const Status read = kSequence.read(value, [&](auto& f) { f.fixed(sequence); });
-  if (!read) return read.error();
+  SKALD_RETURN_IF_ERROR(read);
   return sequence;
 }
 

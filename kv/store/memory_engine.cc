@@ -119,7 +119,7 @@ Result<std::optional<std::string>> MemoryEngine::get(std::string_view key) {
   if (!status_.ok()) return status_.error();
   const auto found = map_->find(key);
   if (found == map_->end()) return std::optional<std::string>();
-  if (Status s = check(key); !s) return s.error();
+  SKALD_RETURN_IF_ERROR(check(key));
   return std::optional(found->second);
 }
 

@@ -68,7 +68,7 @@ bool later_record_exists(std::string_view log, std::size_t from, RecordLogKind k
 
 Status mend(FileSystem& files, const std::string& path, RecordLogKind kind) {
   const Result<std::string> content = read_file(files, path);
-  if (!content) return content.error();
+  SKALD_RETURN_IF_ERROR(content);
   const RecordLogState state = inspect_record_log(*content, kind);
   switch (state.kind) {
     case RecordLogState::Kind::kClean:
@@ -134,10 +134,10 @@ RecordLogState inspect_record_log(std::string_view log, RecordLogKind kind) {
 
 Status mend_record_logs(FileSystem& files, const std::string& database, bool has_logs) {
   const Result<std::string> path = current_manifest(files, database);
-  if (!path) return path.error();
+  SKALD_RETURN_IF_ERROR(path);
   if (Status s = mend(files, *path, RecordLogKind::kManifest); !s || !has_logs) return s;
   const Result<std::string> manifest = read_file(files, *path);
-  if (!manifest) return manifest.error();
+  SKALD_RETURN_IF_ERROR(manifest);
   const std::uint64_t first = read_manifest(*manifest).log;
   std::vector<std::string> names;
   if (const int listed = files.list(database, names); listed < 0)
@@ -153,7 +153,7 @@ Status mend_record_logs(FileSystem& files, const std::string& database, bool has
                   " is lost");
   for (auto at = logs.begin(); at != logs.end(); ++at) {
     if (std::next(at) == logs.end()) return mend(files, at->second, RecordLogKind::kBatches);
-    if (Status s = check_follows(files, at->second, std::next(at)->second); !s) return s;
+    SKALD_RETURN_IF_ERROR(check_follows(files, at->second, std::next(at)->second));
   }
   return {};
 }

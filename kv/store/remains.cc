@@ -206,7 +206,7 @@ Status Remains::each(const std::function<Status(Version)>& visit) {
     if (std::exchange(last, version.key) == version.key || !version.value) continue;
     if (version.key.starts_with(BlobLedger::kPrefix)) break;
     read_blob(version);
-    if (Status s = visit(std::move(version)); !s) return s;
+    SKALD_RETURN_IF_ERROR(visit(std::move(version)));
   }
   return failure_;
 }

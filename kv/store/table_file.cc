@@ -19,12 +19,12 @@ constexpr std::uint64_t kTableMagic = 0xdb4775248b80fb57;
 
 Status TableFile::verify(FileSystem& files, const std::string& path) {
   TableFile table(files, path);
-  if (Status s = table.open(); !s) return s;
+  SKALD_RETURN_IF_ERROR(table.open());
   const auto filters = table.handles(table.meta_index_);
-  if (!filters) return filters.error();
+  SKALD_RETURN_IF_ERROR(filters);
   table.blocks_.insert(table.blocks_.end(), filters->begin(), filters->end());
   for (std::size_t block = 0; block < table.blocks(); ++block) {
-    if (Status s = table.check(block); !s) return s;
+    SKALD_RETURN_IF_ERROR(table.check(block));
   }
   return {};
 }
@@ -59,7 +59,7 @@ Result<std::string> TableFile::checked(Handle block) {
 
 Result<TableFile::Entries> TableFile::entries(Handle block) {
   const Result<std::string> stored = checked(block);
-  if (!stored) return stored.error();
+  SKALD_RETURN_IF_ERROR(stored);
   std::string bytes = stored->substr(0, block.size);
   if (stored->back() != 0 && !snappy::Uncompress(stored->data(), block.size, &bytes))
     return bad(block.offset);
@@ -80,7 +80,7 @@ Result<TableFile::Entries> TableFile::entries(Handle block) {
 
 Result<std::vector<TableFile::Handle>> TableFile::handles(Handle index) {
   const Result<Entries> found = entries(index);
-  if (!found) return found.error();
+  SKALD_RETURN_IF_ERROR(found);
   std::vector<Handle> all;
   for (const auto& [key, value] : *found) {
     Reader in(value);
@@ -94,7 +94,7 @@ Status TableFile::open() {
   if (size < 0) return read_error(path_, size);
   size_ = static_cast<std::uint64_t>(size);
   const Result<std::string> footer = bytes_at(size_ - kFooterBytes, kFooterBytes);
-  if (!footer) return footer.error();
+  SKALD_RETURN_IF_ERROR(footer);
   Reader in(std::string_view(*footer).substr(0, kFooterBytes - 8));
   meta_index_ = {in.varint(), in.varint()};
   const Handle index{in.varint(), in.varint()};
@@ -102,7 +102,7 @@ Status TableFile::open() {
       little_endian(footer->substr(kFooterBytes - 8)) != kTableMagic)
     return bad(size_ - kFooterBytes);
   auto found = handles(index);
-  if (!found) return found.error();
+  SKALD_RETURN_IF_ERROR(found);
   blocks_ = std::move(*found);
   return {};
 }
@@ -141,7 +141,7 @@ Status TableFile::check(std::size_t block) {
 
 Result<std::vector<Version>> TableFile::read(std::size_t block) {
   const Result<Entries> found = entries(blocks_[block]);
-  if (!found) return found.error();
+  SKALD_RETURN_IF_ERROR(found);
   std::vector<Version> all;
   for (const auto& [key, value] : *found) all.push_back(Version::of(key, value));
   return all;

@@ -97,7 +97,7 @@ Result<landscape::StoreAnnouncement> decode_store(std::string_view bytes) {
         store.free = {from.getFreeDisk(), from.getFreeMemory()};
         for (const auto one : from.getReplicas()) {
           Result<range::Descriptor> range = range::decode_descriptor(text(one.getDescriptor()));
-          if (!range) return range.error();
+          SKALD_RETURN_IF_ERROR(range);
           const landscape::Weight weight{{one.getDisk(), one.getMemory()}, one.getOperationsPerS()};
           store.replicas.push_back({std::move(*range), one.getLeads(), one.getTerm(), weight});
         }

@@ -106,8 +106,7 @@ Result<Merged> merge(const Id& id, const State& table, const State& present, Ori
                      const Author& author, bool is_implied, const Keys& defaults) {
   if (is_merged(table, origin, author, defaults) && !is_left_to_former_member(origin, author))
     return Merged{present, std::move(origin)};
-  if (const Status known = table ? check_level(id, *table, author.level) : Status(); !known)
-    return known.error();
+  SKALD_RETURN_IF_ERROR(table ? check_level(id, *table, author.level) : Status());
   const auto found = std::ranges::find(origin.files, author.node, &Origin::File::node);
   const bool remembers = found != origin.files.end();
   Origin::File last = remembers ? *found : Origin::File{author.node};
@@ -131,7 +130,7 @@ Result<Merged> merge(const Id& id, const State& table, const State& present, Ori
     const bool fits = sound && !moves_secret(id, *present, *sound);
     // The edit does not fit to what commands have changed.
     next = fits ? *sound : author.is_alone ? completed(id, *table, present) : *present;
-    if (const Status may = check_fixed_keys(id, *present, *next); !may) return may.error();
+    SKALD_RETURN_IF_ERROR(check_fixed_keys(id, *present, *next));
   }
   if (next && present && present->contains("paused") && std::ranges::count(edited, "paused") == 0)
     next->insert(*present->find("paused"));

@@ -220,7 +220,7 @@ Status record(const Step& step, bool is_whole, const auth::Directory& users, con
     return Error{step.id.title() + ": " + kChangedMeanwhile};
   auth::AccountEditor editor(users, file.options, kOldestLevel);
   editor.set_time(wall_ms, {});
-  if (const Status may = edit_account(step, editor); !may) return may;
+  SKALD_RETURN_IF_ERROR(edit_account(step, editor));
   std::ranges::move(editor.take_changes(), std::back_inserter(changes));
   Origin origin = origin_in(table, step.id);
   const Digests after = digests_of(step.after);

@@ -234,12 +234,12 @@ Result<Definition> revealed(const Id& id, Definition stored, const State& own,
     if (!text.contains(kHidden) || take_from(id, mine, key, text)) return {};
     return Error{"is hidden; give it by a command, or in a node's file with the same address"};
   });
-  if (!done) return done.error();
+  SKALD_RETURN_IF_ERROR(done);
   const std::vector<config::Endpoint> hosts = hosts_of(stored);
   done = each_secret(id, stored, [&](const std::string&, std::string& text) {
     return fill_in(text, hosts, secrets);
   });
-  if (!done) return done.error();
+  SKALD_RETURN_IF_ERROR(done);
   if (hosts_of(stored) != hosts || !config::checked(id, stored))
     return Error{"a [[secret]] has characters that do not fit into its place"};
   return stored;

@@ -77,7 +77,7 @@ void Tombstones::boundary_changed(const range::Boundary& boundary) {
 
 Status Tombstones::load(const range::Record& record) {
   Tombstone tombstone;
-  if (Status read = kTombstone.read(record.value, tombstone); !read) return read;
+  SKALD_RETURN_IF_ERROR(kTombstone.read(record.value, tombstone));
   set(std::string(record.key), tombstone);
   return {};
 }

@@ -47,19 +47,19 @@ Result<AuthorityFolder> AuthorityFolder::open(const std::string& top, Of of) {
   AuthorityFolder folder;
   folder.of_ = of;
   folder.path_ = path_of(top, of);
-  if (Status read = folder.read(); !read) return read.error();
+  SKALD_RETURN_IF_ERROR(folder.read());
   folder.find_node_folders(top);
   for (Authority* authority : folder.authorities()) {
-    if (Status read = folder.read_list(*authority); !read) return read.error();
+    SKALD_RETURN_IF_ERROR(folder.read_list(*authority));
   }
   return folder;
 }
 
 Status AuthorityFolder::read() {
   const auto trusted = config::read_config_file(file("authority.pem"));
-  if (!trusted) return trusted.error();
+  SKALD_RETURN_IF_ERROR(trusted);
   const auto key = config::read_config_file(file("authority.key"));
-  if (!key) return key.error();
+  SKALD_RETURN_IF_ERROR(key);
   const auto next_key = read_if_there(file(kNextKey)), old_key = read_if_there(file(kOldKey)),
              cross = read_if_there(file(kCrossFile));
   for (const auto* text : {&next_key, &old_key, &cross}) {
@@ -83,7 +83,7 @@ Status AuthorityFolder::read() {
 Status AuthorityFolder::read_list(Authority& authority) {
   for (const std::string& path : copies_of("revoked.pem")) {
     const Result<std::string> text = read_if_there(path);
-    if (!text) return text.error();
+    SKALD_RETURN_IF_ERROR(text);
     for (const std::string& block : pem_blocks(*text)) {
       if (has_signed(authority.pair.certificate, block)) authority.list = block;
     }
@@ -179,7 +179,7 @@ std::string AuthorityFolder::place_of(const std::string& name, bool is_device) c
 
 Result<AuthorityFolder::Issued> AuthorityFolder::read_issued(const std::string& place) const {
   const auto read = config::read_config_file(place + ".pem");
-  if (!read) return read.error();
+  SKALD_RETURN_IF_ERROR(read);
   const std::optional<CertificateFacts> facts = facts_of(read->text);
   if (facts && !facts->is_authority &&
       (has_signed(signing_.pair.certificate, read->text) ||
@@ -205,8 +205,8 @@ std::vector<AuthorityFolder::Issued> AuthorityFolder::valid_certificates() const
 Status AuthorityFolder::write_certificate(const std::string& place, const std::string& text) {
   const CertificateFacts facts = *facts_of(text);
   const std::string path = place + ".pem";
-  Status done = replace_file(path, facts.is_listener ? text + listeners_chain() : text, 0644);
-  if (!done) return done;
+  SKALD_RETURN_IF_ERROR(
+      replace_file(path, facts.is_listener ? text + listeners_chain() : text, 0644));
   written_.push_back(path);
   const Certificate& issuer = facts.is_listener ? listeners_signer() : signer();
   if (const std::int64_t ends_s = facts_of(issuer.certificate)->ends_s; ends_s < facts.ends_s)
@@ -216,7 +216,7 @@ Status AuthorityFolder::write_certificate(const std::string& place, const std::s
 
 /// The key comes first. After an interruption, a later run must not find a certificate without it.
 Status AuthorityFolder::put(const std::string& place, const Certificate& made) {
-  if (Status done = replace_file(place + ".key", made.key, 0600); !done) return done;
+  SKALD_RETURN_IF_ERROR(replace_file(place + ".key", made.key, 0600));
   written_.push_back(place + ".key");
   return write_certificate(place, made.certificate);
 }
@@ -230,7 +230,7 @@ Status AuthorityFolder::renew(const Issued& one, int days,
   if (!renewed) return Error{one.place + ".pem: " + renewed.error().message};
   const std::string history = file("renewed/" + one.facts.key_id + ".pem");
   const Result<std::string> before = read_if_there(history);
-  if (!before) return before.error();
+  SKALD_RETURN_IF_ERROR(before);
   mkdir(file("renewed").c_str(), 0700);
   const Status kept = replace_file(
       history, (before->empty() ? pem_blocks(one.text).front() : *before) + *renewed, 0644);
@@ -242,7 +242,7 @@ Status AuthorityFolder::revoke(const std::string& certificate) {
   const std::optional<CertificateFacts> facts = facts_of(certificate);
   if (!facts || facts->is_authority) return foreign;
   const Result<std::string> history = read_if_there(file("renewed/" + facts->key_id + ".pem"));
-  if (!history) return history.error();
+  SKALD_RETURN_IF_ERROR(history);
   bool is_ours = false;
   for (Authority* authority : authorities()) {
     std::string revoked;
@@ -253,7 +253,7 @@ Status AuthorityFolder::revoke(const std::string& certificate) {
     }
     if (revoked.empty()) continue;
     const auto list = make_revocation_list(authority->pair, authority->list, revoked);
-    if (!list) return list.error();
+    SKALD_RETURN_IF_ERROR(list);
     authority->list = *list;
     revoked_.merge(serials_on(*list));
     is_ours = true;
@@ -267,7 +267,7 @@ Status AuthorityFolder::update(const std::string& name, const std::string& ours,
                                const std::string& retired) {
   for (const std::string& path : copies_of(name)) {
     const Result<std::string> before = read_if_there(path);
-    if (!before) return before.error();
+    SKALD_RETURN_IF_ERROR(before);
     std::string text = ours;
     for (const std::string& block : pem_blocks(*before)) {
       const auto is_of = [&](const std::string& authority) {
@@ -277,7 +277,7 @@ Status AuthorityFolder::update(const std::string& name, const std::string& ours,
       if (!is_of(retired) && std::ranges::none_of(authorities(), is_ours)) text += block;
     }
     if (pem_blocks(text) == pem_blocks(*before)) continue;
-    if (Status done = replace_file(path, text, 0644); !done) return done;
+    SKALD_RETURN_IF_ERROR(replace_file(path, text, 0644));
     written_.push_back(path);
   }
   return {};
@@ -288,7 +288,7 @@ Status AuthorityFolder::publish_without(const std::string& retired) {
   for (Authority* authority : authorities()) {
     if (authority->list.empty()) {
       const Result<std::string> list = make_revocation_list(authority->pair, {}, {});
-      if (!list) return list.error();
+      SKALD_RETURN_IF_ERROR(list);
       authority->list = *list;
     }
     trusted += authority->pair.certificate;
@@ -304,8 +304,8 @@ Status AuthorityFolder::add_authority() {
   const Result<std::string> known = of_ == Of::nodes ? env() : std::string();
   const Result<Certificate> made =
       of_ == Of::clients ? make_client_authority() : make_cluster_authority(known ? *known : "");
-  if (!made) return made.error();
-  if (Status done = replace_file(file(kNextKey), made->key, 0600); !done) return done;
+  SKALD_RETURN_IF_ERROR(made);
+  SKALD_RETURN_IF_ERROR(replace_file(file(kNextKey), made->key, 0600));
   next_ = Authority{*made, {}};
   return publish();
 }
@@ -315,11 +315,11 @@ Status AuthorityFolder::switch_authority() {
   if (next_) {
     if (of_ == Of::clients && facts_of(signing_.pair.certificate)->may_cross_sign) {
       const Result<std::string> cross = cross_sign(signing_.pair, next_->pair.certificate);
-      if (!cross) return cross.error();
+      SKALD_RETURN_IF_ERROR(cross);
       cross_ = *cross + cross_;
-      if (Status done = replace_file(file(kCrossFile), cross_, 0644); !done) return done;
+      SKALD_RETURN_IF_ERROR(replace_file(file(kCrossFile), cross_, 0644));
     }
-    if (Status done = replace_file(file(kOldKey), signing_.pair.key, 0600); !done) return done;
+    SKALD_RETURN_IF_ERROR(replace_file(file(kOldKey), signing_.pair.key, 0600));
     if (std::rename(file(kNextKey).c_str(), file("authority.key").c_str()) != 0)
       return file_error(file(kNextKey));
     old_ = std::exchange(signing_, *next_);
@@ -329,7 +329,7 @@ Status AuthorityFolder::switch_authority() {
   for (const Issued& one : valid_certificates()) {
     if (has_signed(signer().certificate, one.text) || (one.facts.is_listener && listeners_stay))
       continue;
-    if (Status done = has_run_out(one) ? Status() : renew(one, 0); !done) return done;
+    SKALD_RETURN_IF_ERROR(has_run_out(one) ? Status() : renew(one, 0));
   }
   return publish();
 }
@@ -349,9 +349,9 @@ Status AuthorityFolder::retire_authority() {
   }
   old_.reset();
   for (const Issued& listener : left) {
-    if (Status done = renew(listener, 0); !done) return done;
+    SKALD_RETURN_IF_ERROR(renew(listener, 0));
   }
-  if (Status done = publish_without(retired); !done) return done;
+  SKALD_RETURN_IF_ERROR(publish_without(retired));
   return unlink(file(kOldKey).c_str()) == 0 ? Status() : file_error(file(kOldKey));
 }
 

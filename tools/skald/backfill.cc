@@ -67,7 +67,7 @@ Status add_other_pages(admin::BackfillSink command, admin::Backfilled& all, std:
     began_ms = call.timer.now_ms();
     command.after = all.next;
     auto page = admin::expect<admin::Backfilled>(ask_with_consent(command, call));
-    if (!page) return page.error();
+    SKALD_RETURN_IF_ERROR(page);
     all.add(std::move(*page));
   }
   return {};

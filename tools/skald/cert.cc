@@ -30,12 +30,12 @@ class CertCommand {
         arguments_.step.empty()) {
       return Error{"name the nodes, listeners or devices, or use --renew, --revoke or --authority"};
     }
-    if (Status opened = open_folder(); !opened) return opened;
+    SKALD_RETURN_IF_ERROR(open_folder());
     if (!arguments_.revoke.empty()) return revoke();
     if (!arguments_.step.empty()) return change_authority();
     if (arguments_.names.empty()) return renew_all();
     for (const std::string& name : arguments_.names) {
-      if (Status done = certify(name); !done) return done;
+      SKALD_RETURN_IF_ERROR(certify(name));
     }
     return {};
   }
@@ -81,9 +81,9 @@ class CertCommand {
     }
     lock_.emplace(path_);  // otherwise one of two concurrent revocations would be lost
     const bool is_new = may_create && !exists(path_ + "/authority.pem");
-    if (Status made = is_new ? create_authority() : Status(); !made) return made;
+    SKALD_RETURN_IF_ERROR(is_new ? create_authority() : Status());
     Result<AuthorityFolder> opened = AuthorityFolder::open(arguments_.directory, of_);
-    if (!opened) return opened.error();
+    SKALD_RETURN_IF_ERROR(opened);
     folder_ = std::move(*opened);
     if (exists(path_ + "/revoked.pem")) return {};
     if (!is_new) {
@@ -98,7 +98,7 @@ class CertCommand {
   Status create_authority() {
     const Result<Certificate> made =
         of_ == Of::clients ? make_client_authority() : make_cluster_authority(arguments_.env);
-    if (!made) return made.error();
+    SKALD_RETURN_IF_ERROR(made);
     const std::string place = path_ + "/authority";
     Status done = write_new(place + ".key", made->key, 0600);
     if (done) done = write_new(place + ".pem", made->certificate, 0644);
@@ -116,7 +116,7 @@ class CertCommand {
       if (exists(named)) file = named;
     }
     const auto certificate = config::read_config_file(file);
-    if (!certificate) return certificate.error();
+    SKALD_RETURN_IF_ERROR(certificate);
     if (const Status done = folder_->revoke(certificate->text); !done)
       return Error{file + " is not revoked: " + done.error().message};
     advice_ = file + " is refused once each node has the new list as " +
@@ -148,7 +148,7 @@ class CertCommand {
     std::erase_if(all, [&](const auto& one) { return !is_of_its_kind(one); });
     if (all.empty()) return Error{path_ + ": there is no such certificate to renew"};
     for (const auto& one : all) {
-      if (Status done = renew(one); !done) return done;
+      SKALD_RETURN_IF_ERROR(renew(one));
     }
     return {};
   }
@@ -200,7 +200,7 @@ class CertCommand {
   Result<Certificate> for_node(const std::string& name, const std::string& place) {
     if (env_.empty()) {
       const Result<std::string> known = folder_->env();
-      if (!known) return known.error();
+      SKALD_RETURN_IF_ERROR(known);
       env_ = known->empty() ? "Test" : *known;
     }
     if (advice_.empty() && place.starts_with(path_ + "/")) {

@@ -120,7 +120,7 @@ Result<std::string> signed_by(X509* paper, const Certificate& authority) {
 }
 
 Result<Certificate> with_key(const Result<std::string>& certificate, EVP_PKEY* key) {
-  if (!certificate) return certificate.error();
+  SKALD_RETURN_IF_ERROR(certificate);
   const Memory text(BIO_new(BIO_s_mem()));
   if (PEM_write_bio_PrivateKey(text.get(), key, nullptr, nullptr, 0, nullptr, nullptr) != 1)
     return failed();
@@ -247,7 +247,7 @@ Result<Certificate> make_node_certificate(const Certificate& authority, const st
 Result<Certificate> make_server_certificate(const Certificate& authority,
                                             const std::vector<std::string>& hosts, int days) {
   const Result<std::string> names = alternative_names(hosts);
-  if (!names) return names.error();
+  SKALD_RETURN_IF_ERROR(names);
   return issue(authority, hosts.front().substr(0, kMaxCommonName), "serverAuth", *names, days);
 }
 
@@ -265,7 +265,7 @@ Result<std::string> renew_certificate(const Certificate& authority, const std::s
     std::vector<std::string> hosts = hosts_of(paper.get());
     hosts.insert(hosts.end(), more_hosts.begin(), more_hosts.end());
     const Result<std::string> names = alternative_names(hosts);
-    if (!names) return names.error();
+    SKALD_RETURN_IF_ERROR(names);
     remove_extension(paper.get(), NID_subject_alt_name);
     if (!extend(paper.get(), nullptr, NID_subject_alt_name, names->c_str())) return failed();
   }
@@ -297,8 +297,7 @@ Result<std::string> make_revocation_list(const Certificate& authority, const std
   for (const std::string& block : pem_blocks(revoked)) {
     const auto paper = from_pem<Paper>(block, PEM_read_bio_X509);
     if (paper == nullptr) return failed();
-    if (Status added = add_to_list(list.get(), paper.get(), time.get()); !added)
-      return added.error();
+    SKALD_RETURN_IF_ERROR(add_to_list(list.get(), paper.get(), time.get()));
   }
   const Memory text(BIO_new(BIO_s_mem()));
   if (!name_key(list.get(), issuer.get()) ||

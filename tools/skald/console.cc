@@ -48,14 +48,14 @@ class Connection {
 
   Result<admin::Answer> ask(admin::Question question) {
     if (client_ == nullptr || client_->lost()) {
-      if (Status connected = connect(); !connected) return connected.error();
+      SKALD_RETURN_IF_ERROR(connect());
     }
     Result<admin::Answer> answer = client_->ask(question);
     if (answer || !client_->lost()) return answer;
     // The connection was lost before the answer came. Retry only the read-only status query
     // (ShowStatus), because a command may already have been carried out.
     if (!question.is<admin::ShowStatus>()) return answer;
-    if (Status connected = connect(); !connected) return connected.error();
+    SKALD_RETURN_IF_ERROR(connect());
     return client_->ask(std::move(question));
   }
 
@@ -65,7 +65,7 @@ class Connection {
     for (int i = 0; i < kTries; ++i) {
       if (i > 0) std::this_thread::sleep_for(kTryAgain);
       const auto at = admin::expect<admin::ConsoleOpen>(ask_by_socket(data_, admin::OpenConsole{}));
-      if (!at) return at.error();
+      SKALD_RETURN_IF_ERROR(at);
       auto client = actors::ConsoleClient::connect(*at);
       if (client) {
         client_ = std::move(*client);
@@ -105,7 +105,7 @@ class Top {
  private:
   Result<std::string> page() {
     const auto status = fetch(ask_, admin::ShowStatus{});
-    if (!status) return status.error();
+    SKALD_RETURN_IF_ERROR(status);
     std::string text = admin::status_text(*status) + "\n";
     const auto actors = fetch(ask_, admin::ListActors{});
     if (actors) text += busiest(*actors) + "\n";

@@ -115,7 +115,7 @@ bool send_all(int fd, std::string_view bytes) {
 
 Result<int> connect_to_node(const std::string& data) {
   const Result<sockaddr_un> address = admin::address_in(data);
-  if (!address) return address.error();
+  SKALD_RETURN_IF_ERROR(address);
   const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (fd < 0) return no_node(data);
   for (const int way : {SO_RCVTIMEO, SO_SNDTIMEO}) {
@@ -129,7 +129,7 @@ Result<int> connect_to_node(const std::string& data) {
 
 Result<admin::Answer> ask_by_socket(const std::string& data, admin::Question question) {
   const Result<int> fd = connect_to_node(data);
-  if (!fd) return fd.error();
+  SKALD_RETURN_IF_ERROR(fd);
   const bool sent = send_all(*fd, admin::framed(admin::encode(question)));
   const std::string bytes = sent ? receive_all(*fd) : std::string();
   close(*fd);

@@ -52,7 +52,7 @@ Result<std::vector<config::ConfigFile>> read_folder(const std::string& folder,
   std::vector<config::ConfigFile> files;
   for (const std::string& name : names) {
     auto file = config::read_config_file((fs::path(folder) / name).string());
-    if (!file) return file.error();
+    SKALD_RETURN_IF_ERROR(file);
     const std::string below = fs::path(file->name).lexically_relative(base).string();
     if (!below.empty() && !below.starts_with("..")) file->name = below;
     files.push_back(std::move(*file));
@@ -124,9 +124,9 @@ Status check(const std::string& name, const old::Translation& made) {
   config::LoadRequest request;
   request.file = config::ConfigFile{name, made.toml};
   const auto loaded = config::load(request);
-  if (!loaded) return loaded.error();
+  SKALD_RETURN_IF_ERROR(loaded);
   const auto users = auth::load_directory(loaded->options, config::read_account_file, 0, 0);
-  if (!users) return users.error();
+  SKALD_RETURN_IF_ERROR(users);
   std::vector<std::string> warnings = loaded->warnings;
   warnings.insert(warnings.end(), (*users)->warnings().begin(), (*users)->warnings().end());
   const std::string& passwords = loaded->options.auth.password_file;
@@ -187,7 +187,7 @@ Status print_result(const std::string& text) {
 }
 
 Status run_database(const ImportArguments& arguments, const Result<mosquitto::Database>& database) {
-  if (!database) return database.error();
+  SKALD_RETURN_IF_ERROR(database);
   if (!arguments.out.empty() || !arguments.from.empty()) {
     return Error{arguments.file + " is a database; --out and --from are for mosquitto.conf"};
   }
@@ -200,7 +200,7 @@ Status run_database(const ImportArguments& arguments, const Result<mosquitto::Da
         "name the node's configuration with --config: the sessions are assigned to its users"};
   }
   auto file = config::read_config_file(arguments.config);
-  if (!file) return file.error();
+  SKALD_RETURN_IF_ERROR(file);
   request.file = std::move(*file);
   const auto loaded = config::load(request);
   return loaded ? import_state(*database, loaded->options) : Status(loaded.error());
@@ -225,7 +225,7 @@ Status run(const ImportArguments& arguments) {
     return run_database(arguments, mosquitto::read_database(text));
   }
   auto file = config::read_config_file(arguments.file);
-  if (!file) return file.error();
+  SKALD_RETURN_IF_ERROR(file);
   if (!arguments.config.empty()) {
     return Error{arguments.file +
                  " is not a database, so --config has no use; -o names the file to write"};
@@ -235,23 +235,23 @@ Status run(const ImportArguments& arguments) {
   const auto lines = old::read_lines(*file, [&path](const std::string& folder) {
     return read_folder(folder, path.parent_path());
   });
-  if (!lines) return lines.error();
+  SKALD_RETURN_IF_ERROR(lines);
   const bool first_version = arguments.from.starts_with("1");
   const auto broker = old::understand(*lines, first_version);
-  if (!broker) return broker.error();
+  SKALD_RETURN_IF_ERROR(broker);
   old::Request request{.first_version = first_version, .resolve = resolve, .chain = chain_file};
   if (!arguments.data.empty()) {
     request.data_dir = fs::absolute(arguments.data).lexically_normal().string();
   }
   const auto made = old::translate(*broker, request);
-  if (!made) return made.error();
+  SKALD_RETURN_IF_ERROR(made);
   print_rows(made->rows);
   const std::string name = arguments.out.empty() ? "skald.toml" : arguments.out;
   if (const Status good = check(name, *made); !good) {
     return Error{good.error().message + "\nSkald would not start with this. Nothing was written."};
   }
   if (arguments.out.empty()) return print_result(made->toml);
-  if (Status done = write_file(arguments.out, made->toml); !done) return done;
+  SKALD_RETURN_IF_ERROR(write_file(arguments.out, made->toml));
   std::fprintf(stderr, "Written: %s. Stop Mosquitto, then: skald node --config %s\n",
                config::escaped(name).c_str(), config::shell_word(name).c_str());
   return {};

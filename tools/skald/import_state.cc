@@ -90,7 +90,7 @@ Result<Present> look_at(const std::string& data_dir) {
       .tenant = std::string(auth::kDefaultTenant), .filter = {}, .after = {}, .limit = 0};
   for (bool more = true; more;) {
     const auto page = ask<admin::Retained>(data_dir, retained);
-    if (!page) return page.error();
+    SKALD_RETURN_IF_ERROR(page);
     for (const admin::RetainedMessage& one : page->messages) present.topics.insert(one.topic);
     more = page->more && !page->messages.empty();
     if (more) retained.after = page->messages.back().topic;
@@ -99,7 +99,7 @@ Result<Present> look_at(const std::string& data_dir) {
   clients.limit = admin::kRowsMax;
   for (bool more = true; more;) {
     const auto page = ask<admin::Clients>(data_dir, clients);
-    if (!page) return page.error();
+    SKALD_RETURN_IF_ERROR(page);
     for (const admin::ClientInfo& one : page->clients) present.sessions[one.name] = one.persistent;
     more = page->more && !page->clients.empty();
     if (more) clients.after = page->clients.back().name;
@@ -114,11 +114,11 @@ class StateMover {
       : database_(database), options_(options), users_(users), present_(present) {}
 
   Status run() {
-    if (Status done = publish_retained(); !done) return done;
-    if (Status done = at_once(&StateMover::move); !done) return done;
+    SKALD_RETURN_IF_ERROR(publish_retained());
+    SKALD_RETURN_IF_ERROR(at_once(&StateMover::move));
     // Finally, resend the QoS 2 publishes that still await PUBREL. This step comes last so that
     // they reach the imported subscriptions.
-    if (Status done = each(&StateMover::send_again, 0, 1); !done) return done;
+    SKALD_RETURN_IF_ERROR(each(&StateMover::send_again, 0, 1));
     for (const auto& [id, session] : database_.sessions) counts_.expired += expiry_of(session) == 0;
     return {};
   }
@@ -275,7 +275,7 @@ class StateMover {
     if (!client.status()) return client.status();
     // The session already exists if its real client has connected since the import began.
     const bool is_new = client.mqtt().link.fresh;
-    if (Status done = fill(tenant, id, session); !done) return done;
+    SKALD_RETURN_IF_ERROR(fill(tenant, id, session));
     for (std::size_t i = 0; is_new && i < session.subscriptions.size(); ++i) {
       client.mqtt().request(session.subscriptions[i]);
       client.await_room(kSubscribesOpen - 1);
@@ -292,7 +292,7 @@ class StateMover {
       const auto end = std::find_if(at, session.queue.end(), [at](const QueuedMessage& one) {
         return one.subscription_id != at->subscription_id;
       });
-      if (Status done = put(tenant, id, std::span(at, end)); !done) return done;
+      SKALD_RETURN_IF_ERROR(put(tenant, id, std::span(at, end)));
       at = end;
     }
     return {};
@@ -364,12 +364,12 @@ void print_counts(const Counts& counts, const Database& database, double seconds
 
 Status move_all(const Database& database, const config::Options& options) {
   const auto users = auth::load_directory(options, config::read_account_file, 0, 0);
-  if (!users) return users.error();
+  SKALD_RETURN_IF_ERROR(users);
   const auto begun = std::chrono::steady_clock::now();
   const Result<Present> present = look_at(options.node.data_dir);
-  if (!present) return present.error();
+  SKALD_RETURN_IF_ERROR(present);
   StateMover mover(database, options, **users, *present);
-  if (const Status moved = mover.run(); !moved) return moved;
+  SKALD_RETURN_IF_ERROR(mover.run());
   const std::chrono::duration<double> took = std::chrono::steady_clock::now() - begun;
   print_counts(mover.counts(), database, took.count());
   if (mover.counts().refused > 0) return Error{"not everything could be imported"};
@@ -392,7 +392,7 @@ Status import_state(const Database& database, const config::Options& options) {
   }
   const FutureOwner owner = owner_of(directory);
   PrivateNode node;
-  if (Status started = node.start(directory, options.node.founding_level); !started) return started;
+  SKALD_RETURN_IF_ERROR(node.start(directory, options.node.founding_level));
   const Status moved = move_all(database, options);
   const Status stopped = node.stop();
   if (!moved)

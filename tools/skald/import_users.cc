@@ -41,8 +41,7 @@ Result<std::string> read_user_lines(const std::string& file, const admin::Import
     if (user.hash.empty()) {
       admin::UserFields fields;
       fields.password = user.password;
-      if (const Status hashed = admin::hash_password(fields, actors::random_u64); !hashed)
-        return hashed.error();
+      SKALD_RETURN_IF_ERROR(admin::hash_password(fields, actors::random_u64));
       user.hash = fields.hash;
     }
     lines.append(user.number - number, '\n').append(user.line());
@@ -100,7 +99,7 @@ Status import_users(std::string_view lines, admin::ImportUsers model, const AskF
 
 Status import_dynamic_security(std::string_view text, const std::string& data_dir) {
   const auto file = mosquitto::read_dynamic_security(text);
-  if (!file) return file.error();
+  SKALD_RETURN_IF_ERROR(file);
   const AskFunction ask = [&data_dir](admin::Question question) {
     return ask_by_socket(data_dir, std::move(question));
   };
@@ -109,7 +108,7 @@ Status import_dynamic_security(std::string_view text, const std::string& data_di
     const auto done = admin::expect<admin::Done>(ask(admin::SetRole{name, rules}));
     if (!done) return Error{"role " + config::escaped(name) + ": " + done.error().message};
   }
-  if (Status done = import_users(file->users, {}, ask, [](const auto&) {}); !done) return done;
+  SKALD_RETURN_IF_ERROR(import_users(file->users, {}, ask, [](const auto&) {}));
   for (const std::string& line : file->warnings) warn(line);
   std::fprintf(stderr, "Imported: %td users, %zu roles\n", std::ranges::count(file->users, '\n'),
                file->roles.size());

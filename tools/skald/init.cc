@@ -56,7 +56,7 @@ Result<config::Options> options_in(const NodeFile& node) {
   config::LoadRequest request;
   request.file = {node.name + "/skald.toml", node.text};
   const auto loaded = config::load(request);
-  if (!loaded) return loaded.error();
+  SKALD_RETURN_IF_ERROR(loaded);
   return loaded->options;
 }
 
@@ -107,10 +107,10 @@ class InitFolder {
           return Error{folder.string() + ": " + std::strerror(errno)};
       }
       const bool is_public = name.ends_with(".pem") || name == "set-up.toml";
-      if (Status written = write_new(path, text, is_public ? 0644 : 0600); !written) return written;
+      SKALD_RETURN_IF_ERROR(write_new(path, text, is_public ? 0644 : 0600));
     }
     for (const auto& [name, text] : changed_files_) {
-      if (Status written = replace_file(root_ / name, text, 0600); !written) return written;
+      SKALD_RETURN_IF_ERROR(replace_file(root_ / name, text, 0600));
     }
     return {};
   }
@@ -166,9 +166,9 @@ class InitFolder {
   }
 
   Status add_authority(const std::string& folder, const Result<Certificate>& made, Issuer& issuer) {
-    if (Status added = add(folder + "authority", made); !added) return added;
+    SKALD_RETURN_IF_ERROR(add(folder + "authority", made));
     const Result<std::string> list = make_revocation_list(*made, {}, {});
-    if (!list) return list.error();
+    SKALD_RETURN_IF_ERROR(list);
     issuer = {*made, "", made->certificate, new_files_[folder + "revoked.pem"] = *list};
     return {};
   }
@@ -184,7 +184,7 @@ class InitFolder {
       if (!std::filesystem::exists(entry.path() / "node.pem", error)) continue;
       Node node;
       const Result<std::uint16_t> port = read_node(entry.path(), node);
-      if (!port) return port.error();
+      SKALD_RETURN_IF_ERROR(port);
       found[{*port, node.name}] = node;
     }
     if (found.empty())
@@ -201,12 +201,12 @@ class InitFolder {
   Result<std::uint16_t> read_node(const std::filesystem::path& folder, Node& node) {
     node.name = folder.filename();
     const auto file = config::read_config_file(folder / "skald.toml");
-    if (!file) return file.error();
+    SKALD_RETURN_IF_ERROR(file);
     node.text = node.old_text = file->text;
     const auto options = options_in(node);
-    if (!options) return options.error();
+    SKALD_RETURN_IF_ERROR(options);
     const auto certificate = config::read_config_file(folder / "server.pem");
-    if (!certificate) return certificate.error();
+    SKALD_RETURN_IF_ERROR(certificate);
     const auto facts = facts_of(node.old_certificate = certificate->text);
     if (!facts || facts->hosts.empty()) return Error{certificate->name + " names no host"};
     const std::filesystem::path home = std::filesystem::path(options->node.data_dir).parent_path();
@@ -226,7 +226,7 @@ class InitFolder {
   Status read_authority(AuthorityFolder::Of of, Issuer& issuer) {
     const std::string top = root_ / "certificates", path = AuthorityFolder::path_of(top, of);
     const auto folder = AuthorityFolder::open(top, of);
-    if (!folder) return folder.error();
+    SKALD_RETURN_IF_ERROR(folder);
     const auto authorities = config::read_config_file(path + "/authority.pem");
     const auto lists = read_if_there(path + "/revoked.pem");
     if (!authorities || !lists) return authorities ? lists.error() : authorities.error();
@@ -234,7 +234,7 @@ class InitFolder {
     issuer = {folder->signer(), "", authorities->text, *lists};
     if (of == AuthorityFolder::Of::nodes) {
       const Result<std::string> env = folder->env();
-      if (!env) return env.error();
+      SKALD_RETURN_IF_ERROR(env);
       env_ = *env;
       return {};
     }
@@ -280,7 +280,7 @@ class InitFolder {
   /// Adds the tables that the node's file still lacks.
   Status complete(Node& node) {
     const auto before = options_in(node);
-    if (!before) return before.error();
+    SKALD_RETURN_IF_ERROR(before);
     const auto lacks = [&](config::Protocol protocol) {
       return std::ranges::none_of(before->listeners, [&](const config::Listener& listener) {
         return listener.protocol == protocol && listener.user_from == config::UserFrom::connect &&
@@ -296,7 +296,7 @@ class InitFolder {
       founds_cluster_ |= !node.is_new();
     }
     const auto after = options_in(node);
-    if (!after) return after.error();
+    SKALD_RETURN_IF_ERROR(after);
     if (node.is_new() && after->node.name != node.name)
       return Error{node.name + ": the last node's file has no line `name =` under [node]"};
     if (node.text != node.old_text)
@@ -313,9 +313,8 @@ class InitFolder {
       new_files_[folder + prefix + "authority.pem"] = issuer->authorities;
       new_files_[folder + prefix + "revoked.pem"] = issuer->lists;
     }
-    const Status added =
-        add(folder + "server", make_server_certificate(clients_.signer, hosts, kCertificateDays));
-    if (!added) return added;
+    SKALD_RETURN_IF_ERROR(
+        add(folder + "server", make_server_certificate(clients_.signer, hosts, kCertificateDays)));
     new_files_[folder + "server.pem"] += clients_.chain;
     return add(folder + "node",
                make_node_certificate(cluster_.signer, env_, node.name, kCertificateDays));

@@ -31,21 +31,19 @@ LocalClient::~LocalClient() {
 
 /// Asks the node to switch this admin connection to MQTT, and waits for the answer.
 Status LocalClient::ask_for_mqtt(const admin::OpenClient& as) {
-  if (Status sent = send(admin::framed(admin::encode(as))); !sent) {
-    return sent;
-  }
+  SKALD_RETURN_IF_ERROR(send(admin::framed(admin::encode(as))));
   for (;;) {
     Reader answer(in_);
     const std::uint32_t size = answer.be32();
     if (answer.ok() && answer.rest().size() >= size) {
       const Result<admin::Answer> said =
           admin::decode_answer(answer.rest().substr(0, size), admin::OpenClient{});
-      if (!said) return said.error();
+      SKALD_RETURN_IF_ERROR(said);
       const auto* refused = said->get_if<admin::Refused>();
       in_.clear();  // the node sends nothing more before our CONNECT
       return refused != nullptr ? Status(Error{refused->reason}) : Status();
     }
-    if (Status received = receive(); !received) return received;
+    SKALD_RETURN_IF_ERROR(receive());
   }
 }
 

@@ -117,14 +117,14 @@ Status find_ids(Command& command, const admin::ClusterStatus& status) {
     if (one.word.empty()) continue;
     if (auto* const* id = std::get_if<RangeId*>(&one.value)) {
       const Result<admin::RangeInfo> range = admin::find_range(status, command.range_word);
-      if (!range) return range.error();
+      SKALD_RETURN_IF_ERROR(range);
       command.range = *range;
       **id = range->id;
     }
     if (auto* const* id = std::get_if<NodeId*>(&one.value);
         id && (one.required || !command.node_word.empty())) {
       const Result<NodeId> node = admin::find_node(status, command.node_word);
-      if (!node) return node.error();
+      SKALD_RETURN_IF_ERROR(node);
       **id = *node;
     }
   }

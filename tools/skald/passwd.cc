@@ -104,7 +104,7 @@ Result<auth::PasswordHash> make_hash(const PasswdArguments& arguments) {
                  "are for Argon2id"};
   }
   Result<std::string> password = read_password(arguments);
-  if (!password) return password.error();
+  SKALD_RETURN_IF_ERROR(password);
   if (password->empty()) return Error{"an empty password protects nothing"};
   std::string salt(auth::PasswordHash::kSaltBytes, '\0');
   if (getrandom(salt.data(), salt.size(), 0) != static_cast<ssize_t>(salt.size())) {
@@ -127,7 +127,7 @@ Result<std::string> make_table(const std::string& user, const auth::PasswordHash
   config::LoadRequest request;
   request.file = config::ConfigFile{"[[user]]", text};
   const auto loaded = config::load(request);
-  if (!loaded) return loaded.error();
+  SKALD_RETURN_IF_ERROR(loaded);
   if (loaded->options.users.size() == 1 && loaded->options.users[0].name == user) return text;
   return Error{"a configuration file cannot hold this user name"};
 }
@@ -139,15 +139,15 @@ Status run(const PasswdArguments& arguments) {
     return remove_user(arguments.file, arguments.user);
   }
   if (to_file) {  // reject a bad user name before prompting for the password
-    if (const Status good = check_file_name(arguments.user); !good) return good;
+    SKALD_RETURN_IF_ERROR(check_file_name(arguments.user));
   }
   const auto hash = make_hash(arguments);
-  if (!hash) return hash.error();
+  SKALD_RETURN_IF_ERROR(hash);
   if (to_file) return set_user(arguments.file, arguments.user, *hash);
   const auto identity = auth::make_identity(arguments.user, {}, *hash);
-  if (!identity) return identity.error();
+  SKALD_RETURN_IF_ERROR(identity);
   const Result<std::string> table = make_table(arguments.user, *hash);
-  if (!table) return table.error();
+  SKALD_RETURN_IF_ERROR(table);
   std::fputs(table->c_str(), stdout);
   return {};
 }
@@ -160,7 +160,7 @@ std::optional<std::string> ask_for_password() {
 
 Result<std::string> ask_for_hash() {
   const auto hash = make_hash({});
-  if (!hash) return hash.error();
+  SKALD_RETURN_IF_ERROR(hash);
   return hash->text();
 }
 

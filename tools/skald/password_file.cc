@@ -29,7 +29,7 @@ struct Lines {
 Result<Lines> read_lines(const std::string& path, const std::string& user) {
   Lines read;
   const auto file = read_if_there(path);
-  if (!file) return file.error();
+  SKALD_RETURN_IF_ERROR(file);
   std::istringstream lines(*file);
   for (std::string line; std::getline(lines, line);) {
     const std::size_t first = line.find_first_not_of(" \t");  // the node skips leading blanks, too
@@ -45,9 +45,9 @@ Result<Lines> read_lines(const std::string& path, const std::string& user) {
 /// Checks the file as a node would.
 Status check(const std::string& path, const std::string& text) {
   Result<std::vector<auth::Account>> accounts = auth::parse_password_file(path, text);
-  if (!accounts) return accounts.error();
+  SKALD_RETURN_IF_ERROR(accounts);
   const auto directory = auth::Directory::make({.accounts = std::move(*accounts)});
-  if (!directory) return directory.error();
+  SKALD_RETURN_IF_ERROR(directory);
   return {};
 }
 
@@ -65,9 +65,9 @@ Status change(const std::string& named, const std::string& user, const Change& c
   const FolderLock lock(path.parent_path().string());
   if (!lock.held()) return failed(path.parent_path().string(), "lock it");
   const Result<Lines> lines = read_lines(path.string(), user);
-  if (!lines) return lines.error();
+  SKALD_RETURN_IF_ERROR(lines);
   const Result<std::string> text = changed(path.string(), *lines);
-  if (!text) return text.error();
+  SKALD_RETURN_IF_ERROR(text);
   return replace_file(path.string(), *text, 0600);
 }
 
@@ -75,7 +75,7 @@ Status change(const std::string& named, const std::string& user, const Change& c
 
 Status check_file_name(const std::string& user) {
   const auto hash = auth::PasswordHash::pbkdf2("x", "salt", 1);
-  if (!hash) return hash.error();
+  SKALD_RETURN_IF_ERROR(hash);
   const auto read = auth::parse_password_file("", user + ":" + hash->text() + "\n");
   if (read && read->size() == 1 && read->front().login == user) return {};
   return Error{
@@ -99,7 +99,7 @@ Status set_user(const std::string& path, const std::string& user, const auth::Pa
   return change(path, user,
                 [&](const std::string& real, const Lines& lines) -> Result<std::string> {
                   std::string text = lines.others + user + ":" + hash.text() + "\n";
-                  if (const Status good = check(real, text); !good) return good.error();
+                  SKALD_RETURN_IF_ERROR(check(real, text));
                   return text;
                 });
 }

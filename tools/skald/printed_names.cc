@@ -122,7 +122,7 @@ Status resolve_names(Question& question, const AskFunction& ask) {
     for (const admin::FieldRef& word : words) {
       if (word.kind != admin::FieldRef::Kind::text) continue;
       const auto name = resolve_name(kind, {given, word.text()}, operation.is_command(), ask);
-      if (!name) return name.error();
+      SKALD_RETURN_IF_ERROR(name);
       if (&word != &words.front() && name->tenant != tenant)
         return Error{"the clients belong to several tenants; give one command for each"};
       tenant = name->tenant;

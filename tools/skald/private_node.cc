@@ -62,7 +62,7 @@ Status PrivateNode::write_files(const std::string& data_dir, std::uint32_t found
 }
 
 Status PrivateNode::start(const std::string& data_dir, std::uint32_t founding_level) {
-  if (Status written = write_files(data_dir, founding_level); !written) return written;
+  SKALD_RETURN_IF_ERROR(write_files(data_dir, founding_level));
   const std::string config = folder_ + "/node.toml";
   const std::string log = folder_ + "/log";
   process_ = fork();

@@ -109,7 +109,7 @@ Result<config::Loaded> load(NodeArguments& arguments) {
   config::LoadRequest request;
   if (arguments.config) {
     auto file = arguments.piped ? *arguments.piped : config::read_config_file(*arguments.config);
-    if (!file) return file.error();
+    SKALD_RETURN_IF_ERROR(file);
     if (std::error_code ignored; std::filesystem::is_other(*arguments.config, ignored))
       arguments.piped = *file;
     request.file = std::move(*file);
@@ -203,7 +203,7 @@ actors::Supervision supervision() {
 Status check_tls_files(const config::Options& options) {
   namespace net = actors::net;
   auto warnings = net::check_listeners(options);
-  if (!warnings) return warnings.error();
+  SKALD_RETURN_IF_ERROR(warnings);
   const auto check_authorities = [&warnings](std::string_view setting, const std::string& file) {
     if (file.empty()) return;
     if (const auto readable = net::check_readable(setting, file); !readable)
@@ -215,7 +215,7 @@ Status check_tls_files(const config::Options& options) {
   for (const std::string& line : *warnings) warn(line);
   const auto of_cluster = net::load_node_certificates(
       options.cluster, gossip::common_name(options.cluster.env, options.node.name));
-  if (!of_cluster) return of_cluster.error();
+  SKALD_RETURN_IF_ERROR(of_cluster);
   return net::check_outgoing_keys(options);
 }
 
@@ -298,8 +298,8 @@ bool is_unknown_command(const CLI::App& app, std::string_view word) {
 Result<config::Loaded> load_checked(const config::LoadRequest& request) {
   auto loaded = config::load(request);
   if (!loaded) return loaded;
-  if (const Status sound = sink::check_selects(*loaded); !sound) return sound.error();
-  if (const Status sound = setup::check_roles(loaded->options); !sound) return sound.error();
+  SKALD_RETURN_IF_ERROR(sink::check_selects(*loaded));
+  SKALD_RETURN_IF_ERROR(setup::check_roles(loaded->options));
   for (config::SecretOptions& secret : loaded->options.secrets) {
     if (secret.value_file.empty()) continue;
     const auto file = config::read_config_file(secret.value_file, 4096);

@@ -158,7 +158,7 @@ Result<AskFunction> connect_by_url(const RemoteNode& node, const std::string& co
     return Error{"the token has a space or a line break"};
   const auto link = std::make_shared<ApiLink>(node);
   const Result<std::string> reach = link->post("", "");
-  if (!reach) return reach.error();
+  SKALD_RETURN_IF_ERROR(reach);
   if (command == "backup") {
     // A backup retries after errors, so find a missing right first, with an invalid request.
     const auto allowed = link->post(admin::CopyRange::kInfo.name, "invalid=");
@@ -175,7 +175,7 @@ Result<AskFunction> connect_by_url(const RemoteNode& node, const std::string& co
     if (!operation.role && !api::is_step_of_ctl(operation.name))
       return only_by_socket(operation.name);
     const Result<std::string> bytes = link->post(operation.name, query_of(question));
-    if (!bytes) return bytes.error();
+    SKALD_RETURN_IF_ERROR(bytes);
     return admin::decode_answer(*bytes, question);
   });
 }

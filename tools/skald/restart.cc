@@ -97,7 +97,7 @@ struct NodeRestart {
 
   Status is_vacated() {
     const auto stats = read_stats();
-    if (!stats) return stats.error();
+    SKALD_RETURN_IF_ERROR(stats);
     before = *stats;
     if (before.clients < fewest_clients) deadline_ms = call.timer.now_ms() + timeout_ms;
     fewest_clients = std::min(fewest_clients, before.clients);
@@ -109,7 +109,7 @@ struct NodeRestart {
 
   Status is_replaced() {
     const auto now = read_stats();
-    if (!now) return now.error();
+    SKALD_RETURN_IF_ERROR(now);
     // Skald 2.0 tells only its uptime.
     const bool is_new =
         now->started_ms != before.started_ms ||
@@ -183,7 +183,7 @@ Result<std::vector<NodeInfo>> choose_nodes(const std::vector<std::string>& words
   std::vector<NodeId> named;
   for (const std::string& word : words) {
     const Result<NodeId> id = admin::find_node(status, word);
-    if (!id) return id.error();
+    SKALD_RETURN_IF_ERROR(id);
     named.push_back(*id);
   }
   std::vector<NodeInfo> nodes;

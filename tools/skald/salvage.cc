@@ -36,12 +36,12 @@ Result<salvage::Losses> salvage_into(actors::NewFile& target, const std::string&
                                      const std::string& scratch) {
   store::OverlayFileSystem view;
   const auto directory = store::DataDirectory::open_damaged(view, path, NodeId{1});
-  if (!directory) return directory.error();
+  SKALD_RETURN_IF_ERROR(directory);
   store::PosixFileSystem files;
   auto engine = store::open_disk_engine(files, {.path = scratch});
-  if (!engine) return engine.error();
+  SKALD_RETURN_IF_ERROR(engine);
   const auto work = store::DataStore::open(std::move(*engine));
-  if (!work) return work.error();
+  SKALD_RETURN_IF_ERROR(work);
   const Result<store::StoredClock> clock = (*directory)->read_clock();
   auto losses = salvage::salvage(
       {view, path, WallTime{clock ? clock->ahead_ms : 0}, actors::Clock::wall_ms()}, **work,
@@ -75,18 +75,18 @@ std::string text_of(const salvage::Losses& losses) {
 }
 
 Status salvage_and_report(const SalvageArguments& arguments) {
-  if (Status s = check_paths(arguments); !s) return s;
+  SKALD_RETURN_IF_ERROR(check_paths(arguments));
   actors::NewFile target(arguments.file);
-  if (Status s = target.create(); !s) return s;
+  SKALD_RETURN_IF_ERROR(target.create());
   const std::string scratch = target.temporary_path() + ".d";
   const Result<salvage::Losses> losses = salvage_into(target, arguments.directory, scratch);
   std::error_code ignored;
   std::filesystem::remove_all(scratch, ignored);
-  if (!losses) return losses.error();
+  SKALD_RETURN_IF_ERROR(losses);
   store::PosixFileSystem disk;
   const auto saved = restore::verify_backup(disk, target.temporary_path());
-  if (!saved) return saved.error();
-  if (Status s = target.finish(); !s) return s;
+  SKALD_RETURN_IF_ERROR(saved);
+  SKALD_RETURN_IF_ERROR(target.finish());
   const std::string file = config::escaped(arguments.file);
   const auto folder = std::filesystem::weakly_canonical(arguments.directory, ignored);
   // The node of an outdated folder serves in its cluster again, which a restore would leave.

@@ -15,7 +15,7 @@ namespace {
 Status read_set_up(admin::DiffSetUp& command) {
   const auto file = config::read_config_file(command.file == "-" ? "/dev/stdin" : command.file,
                                              config::kMaxSetUpBytes);
-  if (!file) return file.error();
+  SKALD_RETURN_IF_ERROR(file);
   command.toml = file->text;
   return {};
 }
@@ -27,7 +27,7 @@ Result<admin::Differences> plan_of(admin::Question command, const Invocation& ca
 
 /// Leaves the consent to the plan in `call`.
 Status consent_to(const admin::Differences& plan, Invocation& call) {
-  if (Status sure = confirm_at_terminal(config::escaped_lines(plan.text())); !sure) return sure;
+  SKALD_RETURN_IF_ERROR(confirm_at_terminal(config::escaped_lines(plan.text())));
   call.consent = {.yes = true, .plan = plan.id};
   return {};
 }
@@ -53,12 +53,10 @@ Result<admin::Answer> ask_with_consent(admin::Question question, Invocation& cal
   if (refused == nullptr || !refused->reason.ends_with(admin::Refused::kNeedsYes)) return answer;
   if (planner != admin::PlannedBy::itself && isatty(STDIN_FILENO) != 0) {
     const Result<admin::Differences> plan = plan_of(question, call);
-    if (const Status sure = plan ? consent_to(*plan, call) : plan.error(); !sure)
-      return sure.error();
+    SKALD_RETURN_IF_ERROR(plan ? consent_to(*plan, call) : plan.error());
   } else if (!call.consent.yes) {
     const std::string losses = refused->reason.substr(0, refused->reason.rfind('\n') + 1);
-    if (const Status sure = confirm_at_terminal(config::escaped_lines(losses)); !sure)
-      return sure.error();
+    SKALD_RETURN_IF_ERROR(confirm_at_terminal(config::escaped_lines(losses)));
     call.consent.yes = true;
   }
   question.consent = call.consent;
@@ -79,12 +77,12 @@ int after_asking(Asks asks, const admin::Question& command, Invocation call,
 }
 
 Result<admin::Differences> ask_about_file(admin::DiffSetUp diff, const Invocation& call) {
-  if (const Status read = read_set_up(diff); !read) return read.error();
+  SKALD_RETURN_IF_ERROR(read_set_up(diff));
   return admin::expect<admin::Differences>(call.ask(diff));
 }
 
 Result<admin::Differences> ask_about_file(admin::ApplySetUp apply, Invocation call) {
-  if (const Status read = read_set_up(apply); !read) return read.error();
+  SKALD_RETURN_IF_ERROR(read_set_up(apply));
   admin::Differences all;
   for (;; call.consent.plan.clear()) {  // the rest has another plan
     const auto part = admin::expect<admin::Differences>(ask_with_consent(apply, call));

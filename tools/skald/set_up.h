@@ -34,9 +34,8 @@ Result<typename Question::Answer> erase_after_asking(const Question& question,
                                                      const Invocation& call) {
   if (Question trial = question; !call.consent.yes && !std::exchange(trial.dry_run, true)) {
     const auto found = call.ask_to_the_end(trial);
-    const Status sure =
-        found ? confirm_at_terminal("This " + Question::view(*found, call.status)) : found.error();
-    if (!sure) return sure.error();
+    SKALD_RETURN_IF_ERROR(found ? confirm_at_terminal("This " + Question::view(*found, call.status))
+                                : found.error());
   }
   return call.ask_to_the_end(question);
 }

@@ -151,13 +151,13 @@ Result<std::string> AccountEditor::login_of(std::string login) const {
   // The first user ends anonymous access, which would affect other tenants.
   if (!users_.is_guarded())
     return Error{"a token for one tenant cannot add the first user of the cluster"};
-  if (const Status own = confine_login(login, only_tenant_); !own) return own.error();
+  SKALD_RETURN_IF_ERROR(confine_login(login, only_tenant_));
   return login;
 }
 
 Result<Identity> AccountEditor::identity_of(const std::string& name) const {
   const Result<std::string> allowed = login_of(name);
-  if (!allowed) return allowed.error();
+  SKALD_RETURN_IF_ERROR(allowed);
   const std::string& login = *allowed;
   if (!is_plain_name(login)) {
     return Error{
@@ -257,7 +257,7 @@ Result<std::string> AccountEditor::credential_in(const UserEdit& edit, const std
 
 Status AccountEditor::set_user(const UserEdit& edit, Exists exists) {
   const Result<Identity> who = identity_of(edit.login);
-  if (!who) return who.error();
+  SKALD_RETURN_IF_ERROR(who);
   if (!users_.has_tenant(who->tenant) && !is_tenant_of_files(who->tenant)) {
     return about("tenant", who->tenant, "does not exist; `tenant add` makes it");
   }
@@ -270,7 +270,7 @@ Status AccountEditor::set_user(const UserEdit& edit, Exists exists) {
   if (edit.until_end && !allows(level_, Feature::until_end))
     return Error{rule_of(Feature::until_end).refusal};
   const Result<std::string> credential = credential_in(edit, key);
-  if (!credential) return credential.error();
+  SKALD_RETURN_IF_ERROR(credential);
   StoredUser user = before.value_or(StoredUser{});
   if (const auto record = find_user(table_, who->tenant, who->user))
     user.deleted_ms = record->deleted_ms;
@@ -280,15 +280,14 @@ Status AccountEditor::set_user(const UserEdit& edit, Exists exists) {
     return wrong("cannot have two passwords; with --keep-old, let the new one be generated");
   if (edit.client_id) user.client_id = *edit.client_id;
   user.disabled = edit.disabled.value_or(user.disabled);
-  if (Status given = edit.roles ? give_roles(user, *edit.roles) : Status(); !given) return given;
+  SKALD_RETURN_IF_ERROR(edit.roles ? give_roles(user, *edit.roles) : Status());
   if (!before && who->tenant != kDefaultTenant) exclude_race(who->tenant, false, key);
   for (const std::string_view role : pieces_of(edit.roles ? user.roles : "", ','))
     exclude_race(role, false, key);
   if (std::max(user.roles.size(), user.client_id.size()) > kTextMax) {
     return wrong("has more than 1024 bytes of roles or of a client id");
   }
-  if (Status room = table_.find(key).empty() ? check_share(Kind::user) : Status(); !room)
-    return room;
+  SKALD_RETURN_IF_ERROR(table_.find(key).empty() ? check_share(Kind::user) : Status());
   if (const std::string listed = listed_user_key(who->tenant, who->user);
       table_.find(listed) == kHidStoredUser)
     replace(listed, std::string(kHadRules));
@@ -332,7 +331,7 @@ void AccountEditor::change_owners(const Identity& who, absl::FunctionRef<void(Ow
 
 Result<std::size_t> AccountEditor::decide_owners(const OwnerDecision& decision) {
   const Result<std::string> login = login_of(decision.name);
-  if (!login) return login.error();
+  SKALD_RETURN_IF_ERROR(login);
   const std::string prefix = spelled_out(*login);
   std::size_t count = 0;
   scan_owners(table_, prefix, {}, [&](std::string_view name, Owners& owners) {
@@ -377,7 +376,7 @@ Status AccountEditor::give_roles(StoredUser& user, std::string_view roles) {
 
 Status AccountEditor::delete_user(const std::string& login, bool forgets, std::uint64_t now_ms) {
   const Result<Identity> who = identity_of(login);
-  if (!who) return who.error();
+  SKALD_RETURN_IF_ERROR(who);
   const std::string key = stored_user_key(who->tenant, who->user);
   const User user = users_.resolve(who->tenant, who->user);
   const auto end_owner = [](Owners& owners) { owners.end_period(Owners::Standing::ended); };
@@ -415,8 +414,8 @@ Status check_role(const std::string& name, const std::string& rules) {
 Status AccountEditor::set_role(const std::string& name, const std::string& rules) {
   if (name == kRoleAll && table_.find(records::key_of(Kind::role, name)).empty())
     return about("role", name, "is built in");
-  if (Status sound = check_role(name, rules); !sound) return sound;
-  if (Status known = check_level_of_role(rules, level_); !known) return known;
+  SKALD_RETURN_IF_ERROR(check_role(name, rules));
+  SKALD_RETURN_IF_ERROR(check_level_of_role(rules, level_));
   changes_.push_back({records::key_of(Kind::role, name), rules});
   return {};
 }
@@ -508,7 +507,7 @@ Status AccountEditor::delete_tenant(const std::string& name, bool forgets) {
   });
   if (has_users) return about("tenant", name, "still has users");
   exclude_race(name, true, name);
-  if (Status erased = erase_tokens_of(name); !erased) return erased;
+  SKALD_RETURN_IF_ERROR(erase_tokens_of(name));
   table_.scan(records::key_of(Kind::limit, name + "/"), {}, [this](std::string_view limit, auto) {
     changes_.push_back({records::key_of(Kind::limit, limit)});
     return true;
@@ -566,7 +565,7 @@ Status AccountEditor::set_token(const std::string& name, const std::string& role
   }
   const auto token = role == kTokenDisabled ? restrictions_of(name, role + rest)
                                             : config::read_api_token(name + " " + role + rest);
-  if (!token) return token.error();
+  SKALD_RETURN_IF_ERROR(token);
   replace(records::key_of(Kind::token, name), role + rest);
   return {};
 }
@@ -578,12 +577,12 @@ Status AccountEditor::add_token(const std::string& name, const std::string& role
   if (name.contains(' ') || !config::read_api_token(name + " read " + hash)) {
     return Error{"a token's name has up to 64 visible ASCII characters, and no spaces"};
   }
-  if (Status free = check_token_name(name); !free) return free;
+  SKALD_RETURN_IF_ERROR(check_token_name(name));
   if (!table_.find(records::key_of(Kind::token, name)).empty())
     return about("token", name, "exists already");
   const Result<std::string> restrictions =
       config::restrictions_text(tenant, topics, lasts, wall_ms);
-  if (!restrictions) return restrictions.error();
+  SKALD_RETURN_IF_ERROR(restrictions);
   if (!tenant.empty()) {
     if (!is_tenant_active(tenant)) return about("tenant", tenant, "does not exist, or is disabled");
     // Rewrite the tenant's record, so that the command fails if the tenant is deleted meanwhile.
@@ -596,7 +595,7 @@ Status AccountEditor::add_token(const std::string& name, const std::string& role
 
 Status AccountEditor::change_token(const std::string& name, const std::string& role) {
   if (name.contains(' ')) return about("token", name, "does not exist");
-  if (Status free = check_token_name(name); !free) return free;
+  SKALD_RETURN_IF_ERROR(check_token_name(name));
   const std::string_view before = table_.find(records::key_of(Kind::token, name));
   const std::size_t end_of_role = before.find(' ');
   if (end_of_role == before.npos) return about("token", name, "does not exist");
@@ -605,7 +604,7 @@ Status AccountEditor::change_token(const std::string& name, const std::string& r
 
 Status AccountEditor::delete_token(const std::string& name) {
   if (name.contains(' ')) return about("token", name, "does not exist");
-  if (Status free = check_token_name(name); !free) return free;
+  SKALD_RETURN_IF_ERROR(check_token_name(name));
   forget_token_use(table_, name, changes_);
   return erase(records::key_of(Kind::token, name), "token", name);
 }
@@ -631,7 +630,7 @@ Status AccountEditor::confine(Ban& ban, Claims& names) const {
 /// tenant, the name is parsed as "user" or "tenant/user". `ban` then points into `names`, so
 /// `names` must outlive it.
 Result<std::string> AccountEditor::key_of(Ban& ban, Claims& names) const {
-  if (const Status own = confine(ban, names); !own) return own.error();
+  SKALD_RETURN_IF_ERROR(confine(ban, names));
   if (ban.kind == "address") {
     if (!ban.tenant.empty()) return Error{"an address is banned in all tenants; omit the tenant"};
     return ban.key();
@@ -651,7 +650,7 @@ Result<std::string> AccountEditor::key_of(Ban& ban, Claims& names) const {
 Status AccountEditor::ban(Ban ban, std::uint64_t now_ms) {
   Claims names;
   const Result<std::string> key = key_of(ban, names);
-  if (!key) return key.error();
+  SKALD_RETURN_IF_ERROR(key);
   if (std::max(ban.name.size(), ban.reason.size()) > kTextMax) {
     return Error{"the name and the reason of a ban have at most 1024 bytes each"};
   }
@@ -666,7 +665,7 @@ Status AccountEditor::ban(Ban ban, std::uint64_t now_ms) {
   });
   // A ban that replaces one, or erases expired ones, takes no room.
   const bool grows = changes_.empty() && table_.find(*key).empty();
-  if (Status room = grows ? check_share(Kind::ban) : Status(); !room) return room;
+  SKALD_RETURN_IF_ERROR(grows ? check_share(Kind::ban) : Status());
   changes_.push_back({*key, ban.encode(level_)});
   return {};
 }

@@ -24,7 +24,7 @@ inline Status confine_tenant(std::string& named, const std::string& tenant) {
 inline Status confine_login(std::string& login, const std::string& tenant) {
   const Claims claims = claims_of_login(login);
   std::string named = claims.tenant.value_or(tenant);
-  if (Status own = confine_tenant(named, tenant); !own) return own;
+  SKALD_RETURN_IF_ERROR(confine_tenant(named, tenant));
   login = tenant + "/" + claims.user;
   return {};
 }

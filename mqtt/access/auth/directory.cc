@@ -59,7 +59,7 @@ Result<IdentityRef> make_identity(std::string_view login, std::string_view tenan
     claims.tenant = tenant;
   }
   Result<Identity> identity = make_identity(std::move(claims));
-  if (!identity) return identity.error();
+  SKALD_RETURN_IF_ERROR(identity);
   return IdentityRef(std::make_shared<const Identity>(std::move(*identity)));
 }
 

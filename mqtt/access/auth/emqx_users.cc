@@ -67,8 +67,7 @@ class EmqxReader {
   Result<EmqxUsers> read(std::string_view text) {
     if (const Status known = check_hash_algorithm(options_.algorithm); !known)
       return Error{"--algorithm is wrong: " + known.error().message};
-    if (const Status done = is_json_list(text) ? read_json(text) : read_csv(text); !done)
-      return done.error();
+    SKALD_RETURN_IF_ERROR(is_json_list(text) ? read_json(text) : read_csv(text));
     for (const auto& [what, names] : notes_) {
       std::string note = what + ":";
       for (std::size_t i = 0; i < std::min(names.size(), kNamesInNote); ++i)
@@ -146,9 +145,8 @@ class EmqxReader {
       return {};
     }
     if (!logins_.insert(spelled_out(user.login)).second) return Error{"this user is named twice"};
-    if (Status taken = take_superuser(lower_case(fields["is_superuser"]), user); !taken)
-      return taken;
-    if (Status taken = take_password(fields, user); !taken) return taken;
+    SKALD_RETURN_IF_ERROR(take_superuser(lower_case(fields["is_superuser"]), user));
+    SKALD_RETURN_IF_ERROR(take_password(fields, user));
     if (user.line().empty()) return Error{"the name or the roles are not UTF-8"};
     for (const auto& [name, value] : fields) {
       if (!is_known(name)) notes_["the field " + name + " is ignored for"].push_back(user.login);
@@ -183,7 +181,7 @@ class EmqxReader {
       return user.password.empty() ? Error{"the password is empty"} : Status();
     }
     const Result<PasswordHash> read = read_stored_hash(hash, fields["salt"], options_.algorithm);
-    if (!read) return read.error();
+    SKALD_RETURN_IF_ERROR(read);
     user.hash = read->text();
     if (read->kind() == PasswordHash::Kind::salted) {
       const std::string_view format = pieces_of(user.hash, '$').front();

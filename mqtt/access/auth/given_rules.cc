@@ -85,9 +85,8 @@ Result<GivenRules> read_rules(const json_t* acl) {
     const bool is_ignored = text("permission") == "allow" && is_emqx_action(text("action")) &&
                             (is_conditional(rule) || !rule_of(text("topic"), false));
     if (is_ignored) continue;
-    const Status added =
-        add_emqx_rule(given, text("permission"), text("action"), text("topic"), Conditions{});
-    if (!added) return added.error();
+    SKALD_RETURN_IF_ERROR(
+        add_emqx_rule(given, text("permission"), text("action"), text("topic"), Conditions{}));
   }
   return given;
 }
@@ -111,7 +110,7 @@ Status add_emqx_rule(GivenRules& given, std::string_view permission, std::string
 Result<GivenRulesRef> read_given_rules(const json_t* acl) {
   if (!json_is_object(acl) && !json_is_array(acl)) return Error{"must be an object or a list"};
   Result<GivenRules> given = json_is_object(acl) ? read_lists(acl) : read_rules(acl);
-  if (!given) return given.error();
+  SKALD_RETURN_IF_ERROR(given);
   return GivenRulesRef(std::make_shared<const GivenRules>(std::move(*given)));
 }
 

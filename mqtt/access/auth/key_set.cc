@@ -152,10 +152,9 @@ Result<KeySet> KeySet::of_file(std::string_view text) {
   KeySet set;
   const Json json = parse_json(text);
   const bool is_pem = text.contains(kPemBegin);
-  const Status added = json_is_object(json.get()) ? set.add_json(json.get())
-                       : is_pem                   ? set.add_pem(text)
-                                                  : set.add_secret(text);
-  if (!added) return added.error();
+  SKALD_RETURN_IF_ERROR(json_is_object(json.get()) ? set.add_json(json.get())
+                        : is_pem                   ? set.add_pem(text)
+                                                   : set.add_secret(text));
   if (set.keys_.empty()) return Error{kNoUsableKey};
   return set;
 }
@@ -176,7 +175,7 @@ Result<KeySet> KeySet::published(std::string_view text) {
 
 Status KeySet::add(const json_t* jwk) {
   Result<Key> key = Key::make(Json(json_deep_copy(jwk)));
-  if (!key) return key.error();
+  SKALD_RETURN_IF_ERROR(key);
   if (key->family == Family::none) return {};
   if (keys_.size() == kMaxKeys) return Error{"holds more than 64 keys"};
   keys_.push_back(std::move(*key));
@@ -188,7 +187,7 @@ Status KeySet::add_json(const json_t* json) {
   const json_t* set = json_object_get(json, "keys");
   if (set == nullptr) return add(json);
   for (std::size_t i = 0; i < json_array_size(set); ++i) {
-    if (Status added = add(json_array_get(set, i)); !added) return added;
+    SKALD_RETURN_IF_ERROR(add(json_array_get(set, i)));
   }
   return {};
 }
@@ -207,7 +206,7 @@ Status KeySet::add_pem(std::string_view text) {
     }
     // Remove the key id. PEM has none, so the library invents one that matches no token.
     json_object_del(jwk.get(), "kid");
-    if (Status added = add(jwk.get()); !added) return added;
+    SKALD_RETURN_IF_ERROR(add(jwk.get()));
   }
   return {};
 }

@@ -190,12 +190,12 @@ Result<PasswordHash> PasswordHash::parse_scrypt(std::string_view text) {
   if (parts.size() != 5 || !salt || !hash || hash->size() < 16)
     return Error{"password hash: salt or hash is incomplete or not base64"};
   const auto costs = parameters_in(parts[2], {"ln=", "r=", "p="});
-  if (!costs) return costs.error();
+  SKALD_RETURN_IF_ERROR(costs);
   const auto [log2_n, r, p] = *costs;
   PasswordHash read;
   read.kind_ = Kind::scrypt;
   read.scrypt_ = {log2_n, r, p};
-  if (const Status bounded = check_cost(read.scrypt_); !bounded) return bounded.error();
+  SKALD_RETURN_IF_ERROR(check_cost(read.scrypt_));
   read.salt_ = *salt;
   read.hash_ = *hash;
   return read;
@@ -242,7 +242,7 @@ Result<PasswordHash> PasswordHash::parse(std::string_view text) {
     return one.size() - std::ranges::count(one, '=') > kMaxHashTextBytes;
   };
   const Result<std::string> own = is_too_long(text) ? std::string(text) : translate_hash(text);
-  if (!own) return own.error();
+  SKALD_RETURN_IF_ERROR(own);
   if (is_too_long(*own))
     return Error{"password hash: longer than " + std::to_string(kMaxHashTextBytes) + " characters"};
   return parse_own(*own);
@@ -273,11 +273,11 @@ Result<PasswordHash> PasswordHash::parse_own(std::string_view text) {
   if (is_argon2 && parts.size() == 6) {
     if (parts[2] != "v=19") return Error{"password hash: Argon2 must have version 19"};
     const auto costs = parameters_in(parts[3], {"m=", "t=", "p="});
-    if (!costs) return costs.error();
+    SKALD_RETURN_IF_ERROR(costs);
     const auto [memory_kib, passes, lanes] = *costs;
     read.kind_ = parts[1] == "argon2id" ? Kind::argon2id : Kind::argon2i;
     read.cost_ = {memory_kib, passes, lanes};
-    if (const Status bounded = check_cost(read.cost_); !bounded) return bounded.error();
+    SKALD_RETURN_IF_ERROR(check_cost(read.cost_));
     salt = parts[4];
     hash = parts[5];
   } else if (parts[1] == "7" && parts.size() == 5) {
@@ -308,7 +308,7 @@ Result<PasswordHash> PasswordHash::parse_own(std::string_view text) {
 
 Result<PasswordHash> PasswordHash::argon2id(std::string_view password, std::string_view salt,
                                             const Argon2Cost& cost) {
-  if (const Status bounded = check_cost(cost); !bounded) return bounded.error();
+  SKALD_RETURN_IF_ERROR(check_cost(cost));
   PasswordHash made;
   made.cost_ = cost;
   made.salt_ = std::string(salt);

@@ -38,7 +38,7 @@ Status check_hash_algorithm(std::string_view algorithm) {
 
 Result<PasswordHash> read_stored_hash(std::string_view stored, std::string_view salt,
                                       std::string_view algorithm) {
-  if (const Status known = check_hash_algorithm(algorithm); !known) return known.error();
+  SKALD_RETURN_IF_ERROR(check_hash_algorithm(algorithm));
   salt = algorithm == "unsalted" ? "" : without_padding(salt);
   stored = algorithm == "plain" ? plain_password(stored, salt) : without_padding(stored);
   if (stored.empty()) return Error{"the password is empty"};

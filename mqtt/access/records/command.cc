@@ -15,7 +15,7 @@ Result<Command> decode_command(std::string_view bytes) {
     for (const Change& change : command.changes)
       f.check(has_kind(change.key) && !change.key.starts_with(key_of(Kind::own)));
   };
-  if (Status read = kCommand.read(bytes, command, check_keys); !read) return read.error();
+  SKALD_RETURN_IF_ERROR(kCommand.read(bytes, command, check_keys));
   return command;
 }
 

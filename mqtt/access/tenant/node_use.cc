@@ -53,7 +53,7 @@ std::string encode(const NodeUse& use) {
 Result<NodeUse> decode_node_use(std::string_view bytes) {
   Report report;
   const Status read = kReport.read(bytes, [&](auto& f) { report_fields(f, report); });
-  if (!read) return read.error();
+  SKALD_RETURN_IF_ERROR(read);
   NodeUse use;
   for (auto& [tenant, totals] : report) {
     std::erase(totals, TotalUse{});

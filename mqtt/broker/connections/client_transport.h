@@ -54,7 +54,7 @@ class ClientTransport {
   virtual std::optional<ClientCertificate> certificate() const { return std::nullopt; }
   /// The identity of the pre-shared key that the client has proved to have; empty if none.
   virtual std::string psk_identity() const { return {}; }
-  /// Why the client's certificate or key is no longer trusted: a literal, or null.
+  /// Why its listener, certificate or key no longer admits the client: a literal, or null.
   virtual const char* why_untrusted() { return nullptr; }
   /// The reason for which the transport aborted the connection; empty if the connection just broke.
   virtual const char* failure() const { return ""; }

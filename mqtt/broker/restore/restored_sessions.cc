@@ -25,7 +25,7 @@ Error unreadable_session() {
 
 Status RestoredSessions::take(const range::Record& record, Out& out) {
   const auto key = inbox::parse_key(record.key);
-  if (!key) return key.error();
+  SKALD_RETURN_IF_ERROR(key);
   if (key->is_of_queue()) return queues_.take(*key, record, out);
   if (key->is_of_stream() || key->tag == inbox::Tag::position)
     return queues_.streams.take(*key, record, out);
@@ -35,7 +35,7 @@ Status RestoredSessions::take(const range::Record& record, Out& out) {
         return take_session(record, key->hash, out);
       case inbox::Tag::subscription:
         if (key->prefix != prefix_) return unreadable_session();
-        if (Status s = take_subscription(key->rest, record.value, out); !s) return s;
+        SKALD_RETURN_IF_ERROR(take_subscription(key->rest, record.value, out));
         break;
       case inbox::Tag::accepted:
         return {};

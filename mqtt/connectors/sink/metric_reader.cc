@@ -93,11 +93,11 @@ Status MetricReader::add_names(const ProtoFields& parent, const std::string& pre
   for (const std::string_view bytes : parent.repeated(PayloadTag::metrics)) {
     const ProtoFields metric(bytes);
     const MetricNames::Entry entry = own_entry(metric, prefix);
-    if (Status fits = count(entry); !fits) return fits;
+    SKALD_RETURN_IF_ERROR(count(entry));
     if (entry.name.empty() || entry.type == 0 || defines_template(metric)) continue;
     to.push_back(entry);
     const ProtoFields instance(metric.text(MetricTag::instance));
-    if (Status added = add_names(instance, entry.name + "/", to); !added) return added;
+    SKALD_RETURN_IF_ERROR(add_names(instance, entry.name + "/", to));
   }
   return {};
 }
@@ -106,7 +106,7 @@ Status MetricReader::add_names(const ProtoFields& parent, const std::string& pre
 
 Status MetricReader::read(const MetricNames* birth,
                           const std::function<Status(const Metric&)>& visit) {
-  if (!plain_) return plain_.error();
+  SKALD_RETURN_IF_ERROR(plain_);
   birth_ = birth;
   visit_ = &visit;
   names_bytes_ = 0;
@@ -135,7 +135,7 @@ Result<MetricNames::Entry> MetricReader::identify(const ProtoFields& metric,
 
 Status MetricReader::read_members(const ProtoFields& fields, const Parent& parent) {
   for (const std::string_view bytes : fields.repeated(PayloadTag::metrics)) {
-    if (Status done = read_metric(ProtoFields(bytes), parent); !done) return done;
+    SKALD_RETURN_IF_ERROR(read_metric(ProtoFields(bytes), parent));
   }
   return {};
 }
@@ -143,8 +143,8 @@ Status MetricReader::read_members(const ProtoFields& fields, const Parent& paren
 Status MetricReader::read_metric(const ProtoFields& metric, Parent parent) {
   if (defines_template(metric)) return {};
   const Result<MetricNames::Entry> entry = identify(metric, parent.prefix);
-  if (!entry) return entry.error();
-  if (Status fits = count(*entry); !fits) return fits;
+  SKALD_RETURN_IF_ERROR(entry);
+  SKALD_RETURN_IF_ERROR(count(*entry));
   if (is_control_metric(entry->name)) return {};
   if (entry->type >= std::size(kDataTypes))
     return Error{"the metric " + config::quoted(entry->name) + " has an unknown type"};
@@ -167,7 +167,7 @@ Status MetricReader::read_metric(const ProtoFields& metric, Parent parent) {
   if (metric.number(MetricTag::is_null) == 0 && !fits_type(metric, type))
     return Error{"the value of " + config::quoted(entry->name) + " does not fit its type"};
   const Result<std::string> json = metric_value_json(metric, type);
-  if (!json) return json.error();
+  SKALD_RETURN_IF_ERROR(json);
   return (*visit_)(
       {entry->name, type, *json, parent.time_ms, parent.is_historical, parent.is_transient});
 }

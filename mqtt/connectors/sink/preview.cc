@@ -62,7 +62,7 @@ Result<std::string> preview(const config::SinkOptions& options, std::string_view
                  config::quoted(options.filter)};
   }
   Result<Shaper> shaper = Shaper::make(options);
-  if (!shaper) return shaper.error();
+  SKALD_RETURN_IF_ERROR(shaper);
   const queue::Id id(now_ms, 0, 0);
   Message message(Row{{id.text(), now_ms, 1, false, "test"}, topic, payload});
   if (const Status shaped = shaper->shape(message); !shaped) {

@@ -228,7 +228,7 @@ Result<std::unique_ptr<ProtobufTypes>> ProtobufTypes::read(std::string_view base
     return Error{"is not the output of `protoc --include_imports -o` in Base64"};
   auto set = std::make_unique<DescriptorSet>();
   for (const pb::FileDescriptorProto& file : files.file()) {
-    if (const Status added = set->add(file); !added) return added.error();
+    SKALD_RETURN_IF_ERROR(set->add(file));
   }
   return std::unique_ptr<ProtobufTypes>(std::move(set));
 }

@@ -66,16 +66,16 @@ Status check_size(std::string_view sql) {
 
 Result<std::unique_ptr<Select>> Select::prepare(const std::string& sql,
                                                 std::string_view descriptor_set) {
-  if (const Status size = check_size(sql); !size) return size.error();
+  SKALD_RETURN_IF_ERROR(check_size(sql));
   std::unique_ptr<Select> select(new Select);
   if (!descriptor_set.empty()) {
     Result<std::unique_ptr<ProtobufTypes>> types = ProtobufTypes::read(descriptor_set);
     if (!types) return Error{"its `descriptor_set` " + types.error().message};
     select->types_ = std::move(*types);
   }
-  if (const Status opened = select->open(); !opened) return opened.error();
-  if (const Status compiled = select->compile(sql); !compiled) return compiled.error();
-  if (const Status paths = check_paths(sql); !paths) return paths.error();
+  SKALD_RETURN_IF_ERROR(select->open());
+  SKALD_RETURN_IF_ERROR(select->compile(sql));
+  SKALD_RETURN_IF_ERROR(check_paths(sql));
   return select;
 }
 

@@ -67,10 +67,10 @@ Result<Shaper> Shaper::make(const config::SinkOptions& options) {
     return Error{"is missing; only its protobuf() uses `descriptor_set`"};
   if (options.select.empty()) return shaper;
   Result<std::unique_ptr<Select>> select = Select::prepare(options.select, options.descriptor_set);
-  if (!select) return select.error();
+  SKALD_RETURN_IF_ERROR(select);
   shaper.select_ = std::move(*select);
-  if (const Status named = shaper.assign_roles(); !named) return named.error();
-  if (const Status sound = shaper.check_roles(); !sound) return sound.error();
+  SKALD_RETURN_IF_ERROR(shaper.assign_roles());
+  SKALD_RETURN_IF_ERROR(shaper.check_roles());
   return shaper;
 }
 
@@ -182,7 +182,7 @@ Status Shaper::add_row(Message& to, const Row& message, Values values) {
       *part = row.keep(value->text());
   }
   const Result<bool> has_own_time = set_time(row, values);
-  if (!has_own_time) return has_own_time.error();
+  SKALD_RETURN_IF_ERROR(has_own_time);
   if (!line_ && !*has_own_time) shift_time(row, row.topic);
   Status filled;
   if (line_) {
@@ -289,7 +289,7 @@ Status Shaper::fill_message(MadeRow& row, const Row& message, Values values) con
   // A row that is published is a new message. For other targets, it describes the old one.
   if (options_.type == SinkType::mqtt) {
     if (select_ && column(values, topic) == nullptr) return Error{"`topic` is NULL"};
-    if (const Status valid = check_topic_of_row(row.topic); !valid) return valid;
+    SKALD_RETURN_IF_ERROR(check_topic_of_row(row.topic));
     row.qos = 1;
     row.retain = false;
     if (places_[properties]) row.expiry_ms = message.expiry_ms;
@@ -307,7 +307,7 @@ Status Shaper::fill_message(MadeRow& row, const Row& message, Values values) con
   }
   if (const Value* value = column(values, properties)) {
     Result<std::string> encoded = encode_properties_json(value->bytes);
-    if (!encoded) return encoded.error();
+    SKALD_RETURN_IF_ERROR(encoded);
     row.properties = read_properties(row.keep(std::move(*encoded)));
   }
   fill_payload(row, message, values);

@@ -94,12 +94,12 @@ bool inflate_body(std::string_view body, std::string& out) {
 
 Result<std::string_view> checked_sparkplug(std::string_view payload, std::string& buffer) {
   constexpr std::string_view kCompressed = "SPBV1.0_COMPRESSED";
-  if (const Status sound = check_sparkplug(payload); !sound) return sound.error();
+  SKALD_RETURN_IF_ERROR(check_sparkplug(payload));
   const ProtoFields fields(payload);
   if (fields.text(PayloadTag::uuid) != kCompressed) return payload;
   if (!inflate_body(fields.text(PayloadTag::body), buffer))
     return Error{"the compressed Sparkplug payload is neither GZIP nor DEFLATE"};
-  if (const Status sound = check_sparkplug(buffer); !sound) return sound.error();
+  SKALD_RETURN_IF_ERROR(check_sparkplug(buffer));
   if (ProtoFields(buffer).text(PayloadTag::uuid) == kCompressed)
     return Error{"the Sparkplug payload is compressed twice"};
   return std::string_view(buffer);

@@ -25,18 +25,18 @@ class Salvage {
   Result<Losses> run(const Write& write) {
     for (auto& [kind, store] : stores_) {
       store::Remains remains(source_.files, source_.path + "/stores/" + store_name(kind));
-      if (Status s = store.copy(remains); !s) return s.error();
+      SKALD_RETURN_IF_ERROR(store.copy(remains));
       std::ranges::move(remains.findings(), std::back_inserter(losses_.files));
     }
-    if (Status s = check_levels(); !s) return s.error();
+    SKALD_RETURN_IF_ERROR(check_levels());
     mend(false);
-    if (Status s = replay(); !s) return s.error();
+    SKALD_RETURN_IF_ERROR(replay());
     check_sessions();
     mend(true);
     if (losses_.hits_rights)
       of(StoreKind::dist)
           .set(std::string(records::kStoredPrefix) + records::unconfirmed_key(), "yes");
-    if (Status s = write_backup(write); !s) return s.error();
+    SKALD_RETURN_IF_ERROR(write_backup(write));
     std::erase_if(losses_.owners,
                   [](const auto& one) { return one.first.tenant == stream::kJournalTenant; });
     return std::move(losses_);

@@ -9,7 +9,7 @@ namespace skald::salvage {
 namespace log_codec = store::log_codec;
 
 Status SalvagedLog::read(const std::function<raft::Index(const store::ReplicaKey&)>& applied) {
-  if (Status s = remains_.open(true); !s) return s;
+  SKALD_RETURN_IF_ERROR(remains_.open(true));
   std::uint64_t commits = 0;
   const Status all = remains_.each([&](const store::Version& one) {
     using enum log_codec::Tag;

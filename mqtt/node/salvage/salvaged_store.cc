@@ -47,7 +47,7 @@ store::Interval within(const store::Hole& hole, const store::Extent& extent) {
 
 /// The catalog comes first.
 Status SalvagedStore::copy(store::Remains& remains) {
-  if (Status s = remains.open(false); !s) return s;
+  SKALD_RETURN_IF_ERROR(remains.open(false));
   const Status copied = remains.each([&](store::Version one) {
     const Doubt doubt = remains.doubt_of(one.key, one.sequence);
     if (Reader key(one.key); key.be32() == 0) {

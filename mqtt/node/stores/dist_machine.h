@@ -22,7 +22,7 @@ class DistMachine final : public range::Machine {
                                      std::string_view command) override {
     if (!command.starts_with(records::kCommandMark)) return routes_.apply(context, command);
     const Result<records::Command> decoded = records::decode_command(command);
-    if (!decoded) return decoded.error();
+    SKALD_RETURN_IF_ERROR(decoded);
     range::MachineResult result;
     records_.set_level(context.level);
     result.reply.push_back(static_cast<char>(records_.apply(*decoded, result.writes)));
@@ -43,7 +43,7 @@ class DistMachine final : public range::Machine {
   Status rebuild_chunk(std::span<const range::Record> chunk) override {
     for (; !chunk.empty() && chunk[0].key.starts_with(records::kStoredPrefix);
          chunk = chunk.subspan(1)) {
-      if (Status loaded = records_.load(chunk[0]); !loaded) return loaded;
+      SKALD_RETURN_IF_ERROR(records_.load(chunk[0]));
     }
     return routes_.rebuild_chunk(chunk);
   }

@@ -22,7 +22,7 @@ class Inspector {
     for (const StoreKind kind : kStoreKinds) {
       if (failure_ && !opens(kind, log ? log->get() : nullptr)) found_.lost_stores.insert(kind);
     }
-    if (!failure_) return failure_.error();
+    SKALD_RETURN_IF_ERROR(failure_);
     return found_;
   }
 

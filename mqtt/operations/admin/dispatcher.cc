@@ -84,7 +84,7 @@ Status Dispatcher::check(Context& context) {
   Question& question = context.command;
   if (shared_.is_stopped && context.reach != Reach::part) return Error{"this node is stopping"};
   if (context.reach == Reach::node) {
-    if (const Status own = check_concerns_edge(question, node_.id()); !own) return own;
+    SKALD_RETURN_IF_ERROR(check_concerns_edge(question, node_.id()));
   }
   const Handler& handler = descriptor_of(question).handler;
   const bool is_open = node_.state().has_stores();
@@ -94,9 +94,9 @@ Status Dispatcher::check(Context& context) {
                      ? "this node does not serve yet; `status` tells why"
                      : "this node has not started yet"};
   }
-  if (const Status fits = prepare(question); !fits) return fits;
+  SKALD_RETURN_IF_ERROR(prepare(question));
   if (context.tenant.empty()) return {};
-  if (const Status own = check_is_tenants_own(question, node_); !own) return own;
+  SKALD_RETURN_IF_ERROR(check_is_tenants_own(question, node_));
   return set_up_room_.admit(question, node_);
 }
 

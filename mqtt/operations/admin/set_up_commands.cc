@@ -247,7 +247,7 @@ class SetUpRun {
   Async<> plan(const setup::Definitions& wanted, const std::vector<setup::Id>& deleted) {
     co_await context_.compute([&]() -> Status {
       auto steps = setup::plan(wanted, deleted, present_);
-      if (!steps) return steps.error();
+      SKALD_RETURN_IF_ERROR(steps);
       steps_ = std::move(*steps);
       return {};
     });

@@ -120,9 +120,8 @@ class StepTaker {
     const auto record = [&]() -> Status {
       const auth::DirectoryRef users = present.users->with(node_.records());
       do {
-        const Status done =
-            setup::record(*at, is_whole, *users, *present.file, node_.wall_ms(), changes_);
-        if (!done) return done;
+        SKALD_RETURN_IF_ERROR(
+            setup::record(*at, is_whole, *users, *present.file, node_.wall_ms(), changes_));
         if (at->changes()) note_taken(*at);
       } while (++at != steps.end() && !at->changes() && !is_batch_full());
       return {};

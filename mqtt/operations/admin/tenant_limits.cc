@@ -102,9 +102,9 @@ Answer list_limits(const ListLimits& question, const Node& node) {
 }
 
 Result<LimitChange> change_of(const SetLimit& command, const Node& node) {
-  if (Status known = check_tenant_may_exist(command.tenant, node); !known) return known.error();
+  SKALD_RETURN_IF_ERROR(check_tenant_may_exist(command.tenant, node));
   const Result<TenantKey> limit = tenant::find_limit(command.name);
-  if (!limit) return limit.error();
+  SKALD_RETURN_IF_ERROR(limit);
   const auto options = node.rules()->options;
   const auto value_in = [&](const std::vector<TenantOptions>& tenants) {
     return settings_of(by_name(tenants), command.tenant).get(*limit);
@@ -112,11 +112,10 @@ Result<LimitChange> change_of(const SetLimit& command, const Node& node) {
   const Result<std::int64_t> value = command.value.empty()
                                          ? value_in(options->tenants)
                                          : tenant::limit_value(*limit, command.value);
-  if (!value) return value.error();
+  SKALD_RETURN_IF_ERROR(value);
   const tenant::Changes changes = tenant::changes_in(node.records()->all(records::Kind::limit));
   const std::int64_t before = value_in(tenant::with_changes(options->tenants, changes));
-  const Status fresh = check_seen(command.seen, {{"value", std::to_string(before)}});
-  if (!fresh) return fresh.error();
+  SKALD_RETURN_IF_ERROR(check_seen(command.seen, {{"value", std::to_string(before)}}));
   return LimitChange{*limit, before, *value};
 }
 

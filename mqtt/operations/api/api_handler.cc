@@ -58,15 +58,14 @@ Response wrong_method(std::string_view allowed) {
 /// Makes the question, or returns why it is invalid.
 Result<admin::Question> read(const admin::Descriptor& operation,
                              const Result<Arguments>& arguments) {
-  if (!arguments) return arguments.error();
+  SKALD_RETURN_IF_ERROR(arguments);
   Result<admin::Question> question = question_of(operation, *arguments);
   if (question &&
       // The admin actor normally validates requests. Stream requests bypass it, so validate them
       // here.
       operation.handler.way == admin::Handler::stream) {
-    if (const Status fits = admin::check_bounds(operation.parameters(*question)); !fits)
-      return fits.error();
-    if (const Status fits = operation.check(*question); !fits) return fits.error();
+    SKALD_RETURN_IF_ERROR(admin::check_bounds(operation.parameters(*question)));
+    SKALD_RETURN_IF_ERROR(operation.check(*question));
   }
   return question;
 }
@@ -385,13 +384,13 @@ Response outdated_response() {
 
 Result<Arguments> arguments_of(const Request& request) {
   Arguments arguments;
-  if (const Status query = add_query(request.query, arguments); !query) return query.error();
+  SKALD_RETURN_IF_ERROR(add_query(request.query, arguments));
   if (request.content_type.starts_with(kBytesType)) {
     arguments.insert_or_assign("payload", request.body);
   } else if (request.content_type == kCtlType) {
-    if (const Status body = add_query(request.body, arguments); !body) return body.error();
+    SKALD_RETURN_IF_ERROR(add_query(request.body, arguments));
   } else if (!request.body.empty()) {
-    if (const Status body = add_json(request.body, arguments); !body) return body.error();
+    SKALD_RETURN_IF_ERROR(add_json(request.body, arguments));
   }
   return arguments;
 }

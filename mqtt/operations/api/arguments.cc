@@ -138,9 +138,9 @@ Status add_query(std::string_view query, Arguments& to) {
     query.remove_prefix(std::min(query.size(), pair.size() + 1));
     const std::size_t equals = std::min(pair.find('='), pair.size());
     const Result<std::string> name = decoded(pair.substr(0, equals));
-    if (!name) return name.error();
+    SKALD_RETURN_IF_ERROR(name);
     Result<std::string> value = decoded(pair.substr(std::min(equals + 1, pair.size())));
-    if (!value) return value.error();
+    SKALD_RETURN_IF_ERROR(value);
     if (to.size() > kArgumentsMax) return Error{"the query has too many parameters"};
     if (!name->empty()) to.insert_or_assign(*name, std::move(*value));
   }

@@ -127,10 +127,10 @@ class Restoring {
     stamp_us_ = std::max(newest_us_ + timing::kRestoreAheadUs, now_ms * 1000);
     queues_.obey(own.options);
     auto log = directory.open_log({});
-    if (!log) return log.error();
+    SKALD_RETURN_IF_ERROR(log);
     for (const StoreKind kind : kStoreKinds) {
       auto data = directory.open_store(store_name(kind), {});
-      if (!data) return data.error();
+      SKALD_RETURN_IF_ERROR(data);
       stores_[kind] = std::move(*data);
     }
     for (auto& [number, range] : ranges_) {
@@ -183,7 +183,7 @@ class Restoring {
   Status check_records(const range::BackupRecords& block) {
     const Fresh& range = ranges_.at(block.range);
     const auto records = range::read_records(block.records);
-    if (!records) return records.error();
+    SKALD_RETURN_IF_ERROR(records);
     broker::RestoredSessions& sessions =
         checked_.try_emplace(block.range, 0, checked_queues_).first->second;
     broker::RestoredSessions::Out out;
@@ -212,7 +212,7 @@ class Restoring {
                        std::vector<std::string>& notes) {
     Fresh& range = ranges_.at(block.range);
     const auto records = range::read_records(block.records);
-    if (!records) return records.error();
+    SKALD_RETURN_IF_ERROR(records);
     if (range.kind != StoreKind::inbox) {
       store::DataBatch batch;
       for (const range::Record& record : *records) {
@@ -228,7 +228,7 @@ class Restoring {
     }
     broker::RestoredSessions::Out out;
     for (const range::Record& record : *records) {
-      if (Status s = range.sessions->take(record, out); !s) return s;
+      SKALD_RETURN_IF_ERROR(range.sessions->take(record, out));
     }
     return write_restored(std::move(out));
   }
@@ -243,7 +243,7 @@ class Restoring {
     for (range::Write& one : out.dist) {
       routes.put(ranges_.at(dist_).space, std::move(one.key), std::move(one.value));
     }
-    if (Status s = stores_[StoreKind::dist]->write(routes); !s) return s;
+    SKALD_RETURN_IF_ERROR(stores_[StoreKind::dist]->write(routes));
     return stores_[StoreKind::inbox]->write(batch);
   }
 
@@ -260,11 +260,11 @@ class Restoring {
       batch.put(range.local_space, std::move(key), std::move(value));
       batch.applied.emplace_back(first.record.range, range::FirstReplica::kApplied);
       batch.replicas.push_back(std::move(first.record));
-      if (Status s = stores_[range.kind]->write(batch); !s) return s;
+      SKALD_RETURN_IF_ERROR(stores_[range.kind]->write(batch));
       logs.replicas.push_back(std::move(first.log));
     }
     for (const auto& [kind, data] : stores_) {
-      if (Status s = data->flush(); !s) return s;
+      SKALD_RETURN_IF_ERROR(data->flush());
     }
     return log.append(logs);
   }
@@ -292,9 +292,9 @@ class Restoring {
 Result<BackupContents> verify_backup(store::FileSystem& files, const std::string& file,
                                      const std::function<bool()>& is_interrupted) {
   BackupFile backup(files, file);
-  if (Status s = backup.open(); !s) return s.error();
+  SKALD_RETURN_IF_ERROR(backup.open());
   Restoring restoring(backup);
-  if (Status s = restoring.check(is_interrupted); !s) return s.error();
+  SKALD_RETURN_IF_ERROR(restoring.check(is_interrupted));
   return restoring.contents();
 }
 
@@ -306,16 +306,16 @@ Result<BackupContents> restore_backup(const Machine& machine, const std::string&
                      ": holds data already. A backup is restored into an empty data directory"};
   if (files.exists(data_dir + "/log")) return in_use;  // fail before reading a large file
   BackupFile backup(files, file);
-  if (Status s = backup.open(); !s) return s.error();
+  SKALD_RETURN_IF_ERROR(backup.open());
   Restoring restoring(backup);
-  if (Status s = restoring.check(); !s) return s.error();
+  SKALD_RETURN_IF_ERROR(restoring.check());
   auto directory = store::DataDirectory::open(files, data_dir, NodeId{machine.random()});
-  if (!directory) return directory.error();
+  SKALD_RETURN_IF_ERROR(directory);
   if ((*directory)->in_use() || (*directory)->cluster()) return in_use;
   const ClusterId cluster{machine.random()};
-  if (Status s = (*directory)->begin_founding(cluster); !s) return s.error();
-  if (Status s = restoring.write(machine, **directory, own, notes); !s) return s.error();
-  if (Status s = (*directory)->join(cluster); !s) return s.error();
+  SKALD_RETURN_IF_ERROR((*directory)->begin_founding(cluster));
+  SKALD_RETURN_IF_ERROR(restoring.write(machine, **directory, own, notes));
+  SKALD_RETURN_IF_ERROR((*directory)->join(cluster));
   return restoring.contents();
 }
 

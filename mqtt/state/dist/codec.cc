@@ -66,7 +66,7 @@ std::string encode_command(const Command& command, std::uint32_t level) {
 }
 Result<Command> decode_command(std::string_view bytes) {
   Command command;
-  if (Status read = kCommand.read(bytes, command_fields(command)); !read) return read.error();
+  SKALD_RETURN_IF_ERROR(kCommand.read(bytes, command_fields(command)));
   return command;
 }
 

@@ -105,7 +105,7 @@ std::string route_value(const Route& route, std::uint32_t level) {
 
 Result<Route> decode_route_key(std::string_view key) {
   Route route;
-  if (const Status read = read_key(key, route); !read) return read.error();
+  SKALD_RETURN_IF_ERROR(read_key(key, route));
   return route;
 }
 
@@ -126,13 +126,13 @@ const std::string& tombstone_prefix() {
 }
 
 Status decode_route(std::string_view key, std::string_view value, Route& route) {
-  if (Status read = read_key(key, route); !read) return read;
+  SKALD_RETURN_IF_ERROR(read_key(key, route));
   return kRouteValue.read(value, [&](auto& f) { std::visit(f, route.receiver); });
 }
 
 Result<Route> decode_route(std::string_view key, std::string_view value) {
   Route route;
-  if (const Status read = decode_route(key, value, route); !read) return read.error();
+  SKALD_RETURN_IF_ERROR(decode_route(key, value, route));
   return route;
 }
 

@@ -169,11 +169,11 @@ Status StateMachine::rebuild_chunk(std::span<const range::Record> records) {
   SKALD_ASSERT(rebuilding_);
   for (const range::Record& record : records) {
     if (record.key.starts_with(tombstone_prefix())) {
-      if (Status loaded = tombstones_.load(record); !loaded) return loaded;
+      SKALD_RETURN_IF_ERROR(tombstones_.load(record));
       continue;
     }
-    if (Status read = decode_route(record.key, record.value, rebuilt_); !read) return read;
-    if (Status storable = check_storable(rebuilt_); !storable) return storable;
+    SKALD_RETURN_IF_ERROR(decode_route(record.key, record.value, rebuilt_));
+    SKALD_RETURN_IF_ERROR(check_storable(rebuilt_));
     if (!is_valid(rebuilt_) || !boundary_.contains(record.key)) {
       return Error{"dist: a stored route is not valid, or not of this range"};
     }

@@ -17,7 +17,7 @@ void append_command(std::string& out, const Command& command, std::uint32_t leve
 }
 skald::Result<Command> decode_command(std::string_view bytes) {
   Command command;
-  if (const Status read = read_command(bytes, command); !read) return read.error();
+  SKALD_RETURN_IF_ERROR(read_command(bytes, command));
   return command;
 }
 Status read_command(std::string_view bytes, Command& command) {

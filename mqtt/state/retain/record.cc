@@ -49,7 +49,7 @@ Result<mqtt::PublicationRef> decode_record(std::string_view key, std::string_vie
   const std::string tenant = keys.ordered();
   const std::string topic = keys.ordered();
   StoredMessage stored;
-  if (Status read = kRecord.read(value, stored); !read) return read.error();
+  SKALD_RETURN_IF_ERROR(kRecord.read(value, stored));
   stored.info.retain = true;
   // Treat the record as corrupt if no command could have written it. For example, empty payloads
   // and invalid topics are never stored.

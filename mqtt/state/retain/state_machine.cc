@@ -310,7 +310,7 @@ Status StateMachine::rebuild_chunk(std::span<const range::Record> records) {
   for (const range::Record& record : records) {
     if (record.key == number_key()) {
       const Result<std::uint64_t> number = decode_number(record.value);
-      if (!number) return number.error();
+      SKALD_RETURN_IF_ERROR(number);
       messages_->change(number_ = *number, [](Messages::Tries&) {});
       continue;
     }
@@ -319,7 +319,7 @@ Status StateMachine::rebuild_chunk(std::span<const range::Record> records) {
       continue;
     }
     const auto publication = decode_record(record.key, record.value);
-    if (!publication) return publication.error();
+    SKALD_RETURN_IF_ERROR(publication);
     // Records have no number. But numbers follow the time, which is close enough for the feeds that
     // are under way.
     const Entry entry(*publication, std::min(number_, (*publication)->info().stamp_ms * 1000),

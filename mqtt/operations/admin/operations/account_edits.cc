@@ -79,7 +79,7 @@ struct Edits {
           edit.access_token && edit.access_token->empty() ? edit.access_token : edit.secret;
       secret = hex_text(random_bytes(kUserSecretBytes, random));
       const Result<std::string> login = editor.login_of(edit.login);
-      if (!login) return login.error();
+      SKALD_RETURN_IF_ERROR(login);
       saved.secrets.push_back({*login, *secret});
     }
     edit.keep_old_s = seconds_in(keep.keep_old).value_or(0);
@@ -312,7 +312,7 @@ UserFields* with_password(Question& command) {
 Status hash_password(UserFields& user, const RandomBits& random) {
   const auto hash = auth::PasswordHash::argon2id(
       std::exchange(user.password, {}), random_bytes(auth::PasswordHash::kSaltBytes, random));
-  if (!hash) return hash.error();
+  SKALD_RETURN_IF_ERROR(hash);
   user.hash = hash->text();
   return {};
 }

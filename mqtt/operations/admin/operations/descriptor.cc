@@ -203,7 +203,7 @@ Status prepare(Question& question) {
     if (number != nullptr && one.name == std::string_view("limit"))
       **number = std::min(**number, one.value.bounds.most);
   }
-  if (const Status fits = check_bounds(all); !fits) return fits;
+  SKALD_RETURN_IF_ERROR(check_bounds(all));
   for (const Parameter& one : all) {
     auto* const* text = std::get_if<std::string*>(&one.value);
     if (text == nullptr) continue;

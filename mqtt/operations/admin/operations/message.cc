@@ -69,12 +69,12 @@ Parameters Message::parameters() {
 }
 
 Status Message::check() {
-  if (const Status fits = check_bounds(parameters()); !fits) return fits;  // for those of a batch
+  SKALD_RETURN_IF_ERROR(check_bounds(parameters()));  // for those of a batch
   if (topic::check_name(topic) != topic::Refusal::none || !codec::is_topic_name(topic))
     return Error{"invalid topic name"};
   if (encoding == "base64") {
-    if (Status done = decode_base64("payload", payload); !done) return done;
-    if (Status done = decode_base64("correlation_data", correlation_data); !done) return done;
+    SKALD_RETURN_IF_ERROR(decode_base64("payload", payload));
+    SKALD_RETURN_IF_ERROR(decode_base64("correlation_data", correlation_data));
     encoding.clear();
   }
   return check_properties(*this);

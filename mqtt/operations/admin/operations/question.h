@@ -117,7 +117,7 @@ class Answer : public AnyValue {
 /// Extracts the answer of type `A`. A Refused becomes an Error with its reason.
 template <class A>
 Result<A> expect(Result<Answer> answer) {
-  if (!answer) return answer.error();
+  SKALD_RETURN_IF_ERROR(answer);
   if (auto* expected = answer->get_if<A>()) return std::move(*expected);
   const auto* refused = answer->get_if<Refused>();
   return Error{refused != nullptr ? refused->reason : "the answer belongs to another request"};

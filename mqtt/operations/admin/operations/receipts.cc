@@ -128,7 +128,7 @@ Status DirectMessage::check_message() {
   if (std::ranges::any_of(user_properties,
                           [](const auto& one) { return one.name.starts_with('$'); }))
     return Error{"the names of user_properties must not begin with $"};
-  if (const Status fits = Message::check(); !fits) return fits;
+  SKALD_RETURN_IF_ERROR(Message::check());
   return payload_is_utf8 && !codec::is_utf8(payload) ? Error{"the payload is not UTF-8"} : Status();
 }
 
