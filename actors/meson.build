@@ -23,7 +23,7 @@ shell_units = {
     'loop/envelope.cc', 'loop/light_actor.cc', 'loop/loop.cc', 'loop/remote_jobs.cc',
     'loop/ticker.cc', 'process/allocator.cc', 'process/background.cc', 'process/clock.cc',
     'process/descriptors.cc',
-    'process/event_log.cc', 'process/log_file.cc', 'process/log_value.cc', 'process/logging.cc')],
+    'process/event_log.cc', 'process/log_file.cc', 'process/logging.cc')],
   'broker_shells': [hot_unit, files(
     'broker/acceptor.cc', 'broker/connection_actor.cc', 'broker/connection_log.cc',
     'broker/loop_actor.cc', 'broker/route_keeper_actor.cc')],

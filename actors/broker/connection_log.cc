@@ -5,12 +5,14 @@
 
 #include "actors/process/clock.h"
 #include "actors/process/log.h"
-#include "actors/process/log_value.h"
 #include "config/base/hex.h"
 #include "config/base/text.h"
 #include "config/base/utf8.h"
+#include "config/log_value.h"
 
 namespace skald::actors {
+
+using logged::escaped;
 
 using session::End;
 

@@ -12,14 +12,16 @@
 #include "actors/monitor/node_readings.h"
 #include "actors/monitor/spawn.h"
 #include "actors/process/clock.h"
-#include "actors/process/log_value.h"
 #include "config/base/assert.h"
+#include "config/log_value.h"
 #include "mqtt/operations/admin/health.h"
 #include "mqtt/operations/admin/known_tenants.h"
 #include "mqtt/operations/problems/watch.h"
 #include "mqtt/state/journal/buffer.h"
 
 namespace skald::actors {
+
+using logged::escaped;
 
 namespace {
 

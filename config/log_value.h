@@ -9,8 +9,8 @@
 #include <string>
 #include <string_view>
 
-namespace skald::actors {
+namespace skald::logged {
 
 std::string escaped(std::string_view text);
 
-}  // namespace skald::actors
+}  // namespace skald::logged

@@ -1,4 +1,4 @@
-#include "actors/process/log_value.h"
+#include "config/log_value.h"
 
 #include <algorithm>
 #include <cstdint>
@@ -7,7 +7,7 @@
 #include "config/base/text.h"
 #include "config/base/utf8.h"
 
-namespace skald::actors {
+namespace skald::logged {
 
 namespace {
 
@@ -42,4 +42,4 @@ std::string escaped(std::string_view text) {
   return out;
 }
 
-}  // namespace skald::actors
+}  // namespace skald::logged
