@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "config/accounts.h"
@@ -12,13 +13,16 @@ namespace skald::config {
 namespace {
 
 /// With its listeners at the indexes that they have in `wanted`, because their order means nothing.
-Options aligned(Options options, const Options& wanted) {
+/// `opened` gets the indexes that only `wanted` has.
+Options aligned(Options options, const Options& wanted, std::set<std::size_t>& opened) {
   // An overridden address would hide that two single listeners are the same.
   if (options.listeners.size() + wanted.listeners.size() == 2) return options;
   const std::vector<Listener> old = std::exchange(options.listeners, {});
-  for (const ListenerChange& one : listener_changes(old, wanted.listeners))
-    options.listeners.push_back(one.kind == ListenerChange::Kind::opened ? Listener{}
-                                                                         : old[one.running]);
+  for (const ListenerChange& one : listener_changes(old, wanted.listeners)) {
+    const bool is_new = one.kind == ListenerChange::Kind::opened;
+    if (is_new) opened.insert(options.listeners.size());
+    options.listeners.push_back(is_new ? Listener{} : old[one.running]);
+  }
   return options;
 }
 
@@ -41,7 +45,8 @@ std::vector<std::string> own_changes(const Running& running, const Options& want
   };
   if (const std::size_t old = running.reloaded.listeners.size(); old != wanted.listeners.size())
     add("listener tables", std::to_string(old), std::to_string(wanted.listeners.size()));
-  Options before = aligned(running.reloaded, wanted);
+  std::set<std::size_t> opened;
+  Options before = aligned(running.reloaded, wanted, opened);
   for (const Key& key : keys()) {
     const Options& old = key.needs == Needs::restart ? running.at_start : before;
     Key shown = key;
@@ -51,7 +56,9 @@ std::vector<std::string> own_changes(const Running& running, const Options& want
       const std::string path = path_of(key.section, key.name, i);
       if (is_own(path) && !has_same_value(key, old, wanted, i) &&
           !std::ranges::contains(before.given_keys.of[kOverridden], path))
-        add(path, value_text(shown, old, i),
+        add(path,
+            key.section == kListenerSection && opened.contains(i) ? "none"
+                                                                  : value_text(shown, old, i),
             i < count_of(wanted, key.section) ? value_text(shown, wanted, i) : "none");
     }
   }

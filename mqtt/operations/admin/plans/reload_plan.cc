@@ -18,21 +18,22 @@ Plan plan_definitions(const setup::File& file, setup::Author author, Context con
   const auto edited = setup::edited_in(file, *table, author);
   if (edited.empty() || file.options.node.role == config::NodeRole::edge) co_return {};
   if (!context.node.has_lease()) co_return Error{"it does not reach its cluster"};
-  setup::Definitions declared;
-  for (const auto& [id, said] : edited) {
-    if (!id.holds_messages()) continue;
-    const Described present = co_await describe(id, context);
-    if (present.state) declared[id] = *present.state;
-  }
+  context.thread = Executor::set_up_reader;
+  Declared declared;
+  if (std::ranges::any_of(edited, [](const auto& one) { return one.first.holds_messages(); }))
+    declared = co_await list_declared(false, context);
   std::vector<std::string> notes;
-  std::vector<setup::Step> steps = setup::steps_of(file, *table, author, declared, notes);
+  std::vector<setup::Step> steps;
+  co_await context.compute([&] {
+    steps = setup::steps_of(file, *table, author, declared.definitions, notes);
+    return Status();
+  });
   // Unlike a command, a file that removes a bridge leaves its messages.
   const auto spared = std::ranges::stable_partition(steps, [](const setup::Step& one) {
     return one.after || one.id.kind != setup::Kind::bridge;
   });
-  context.thread = Executor::set_up_reader;
   const std::vector<setup::Step> tried(steps.begin(), spared.begin());
-  Differences plan = co_await plan_steps(tried, context);
+  Differences plan = co_await plan_steps(tried, context, declared);
   for (const setup::Step& one : spared) {
     if (one.changes()) plan.differences.push_back(effect_of(one));
   }
