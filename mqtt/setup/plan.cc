@@ -217,7 +217,7 @@ Status record(const Step& step, bool is_whole, const auth::Directory& users, con
               std::uint64_t wall_ms, records::Changes& changes) {
   const records::Table& table = *users.records();
   if (step.id.kind >= Kind::sink && find(table, step.id) != step.before)
-    return Error{step.id.title() + ": " + kChangedMeanwhile};
+    return Error{kChangedMeanwhile};
   auth::AccountEditor editor(users, file.options, kOldestLevel);
   editor.set_time(wall_ms, {});
   SKALD_RETURN_IF_ERROR(edit_account(step, editor));

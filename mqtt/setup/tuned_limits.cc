@@ -41,6 +41,8 @@ std::vector<KeptLimit> compare_tuned_limits(const Definitions& wanted, Present& 
                                              line, said, id.name, key)});
       } else {
         Definition& shown = present.definitions[id];
+        if (config::value_text(id, shown, key) != is)
+          notes.push_back(id.title() + ": " + line + ", becomes part of its definition");
         shown.erase(key);
         if (file->second.contains(key)) shown[key] = value;
       }

@@ -208,9 +208,10 @@ class StepTaker {
     // The queue for dead letters can only go after the one that names it.
     for (const auto& [id, definition] : queues | std::views::reverse) {
       const std::uint64_t left = declared->held[id].messages;
-      if (left == 0)
-        std::ignore = co_await attempt(context_.run(UndeclareQueue{id.tenant, id.name}));
       if (left > 0) note(step, "the " + id.title() + " keeps " + count_text(left, "message"));
+      if (left > 0 || !declared->definitions.contains(id)) continue;
+      const auto done = co_await attempt(context_.run(UndeclareQueue{id.tenant, id.name}));
+      if (!done) note(step, "the " + id.title() + " stays: " + done.error().message);
     }
     co_return {};
   }
