@@ -1,5 +1,6 @@
 #include "tools/skald/operator.h"
 
+#include <absl/strings/str_replace.h>
 #include <fmt/format.h>
 #include <unistd.h>
 
@@ -301,16 +302,16 @@ int perform(const Command& command, admin::ListQueues& list, const Invocation& c
 
 /// Unlike in the API, the settings that the operator has left out stay as they are.
 int perform(const Command& command, admin::DeclareQueue& declare, const Invocation& call) {
-  for (const admin::Parameter& one : declare.parameters()) {
-    if (one.word.starts_with("--") && one.word != "--tenant" &&
-        command.line.count(std::string(one.word)) == 0)
-      declare.keep.emplace_back(one.name);
+  if (call.status.supported_level < kRelease.level) {  // it does not know `keep`
+    const auto found =
+        fetch(call.ask, admin::PeekQueue{declare.id.tenant, declare.id.name, 1, UINT64_MAX});
+    const bool is_new = found && found->queue.empty() && found->scope.silent.empty();
+    return is_new ? call.show(declare) : refuse_old_node(call);
   }
-  if (call.status.supported_level < kRelease.level) {  // it would ignore `keep`
-    const auto found = admin::expect<admin::QueueDetail>(
-        call.ask(admin::PeekQueue{declare.id.tenant, declare.id.name, 1, UINT64_MAX}));
-    if (!found || !found->queue.empty() || !found->scope.silent.empty())
-      return refuse_old_node(call);
+  for (const config::Key* key : config::keys_of(declare.id.kind)) {
+    const CLI::Option* option = command.line.get_option_no_throw(
+        "--" + absl::StrReplaceAll(std::string(key->name), {{"_", "-"}}));
+    if (option != nullptr && option->empty()) declare.keep.emplace_back(key->name);
   }
   return call.show(declare);
 }

@@ -37,6 +37,7 @@ NameKind kind_of(const Question& question, const admin::Parameter& parameter) {
   if (key == "ban name") return question.get<admin::Ban>().kind == "client" ? client : user;
   if (key == "unban name")
     return question.get<admin::Unban>().kind == "client" ? banned_client : banned;
+  if (key == "clients user") return queue;  // it may be printed with its tenant, too
   if (key == "declare name") return declared;
   if (key == "stream-add name") return none;
   if ((task == admin::kQueuesTask.title || task == admin::kStreamsTask.title) &&

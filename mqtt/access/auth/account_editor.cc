@@ -666,6 +666,9 @@ Status AccountEditor::ban(Ban ban, std::uint64_t now_ms) {
   // A ban that replaces one, or erases expired ones, takes no room.
   const bool grows = changes_.empty() && table_.find(*key).empty();
   SKALD_RETURN_IF_ERROR(grows ? check_share(Kind::ban) : Status());
+  if (const std::string_view old = table_.find(*key);
+      ban.reason.empty() && !old.empty() && Ban::decode(old).holds(now_ms))
+    ban.reason = Ban::decode(old).reason;
   changes_.push_back({*key, ban.encode(level_)});
   return {};
 }

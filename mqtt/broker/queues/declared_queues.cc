@@ -231,13 +231,13 @@ void DeclaredQueues::declare(QueueOptions wanted, std::uint64_t version, Told to
   if (const auto fault = config::fault_of(wanted)) {
     return told(Error{std::string(fault->key) + " " + fault->what});
   }
-  if (const auto* existing = find(wanted); existing != nullptr && wanted.filter.empty()) {
-    wanted.filter = existing->topics();
-  }
+  const auto* const existing = find(wanted);
+  if (existing != nullptr && wanted.filter.empty()) wanted.filter = existing->topics();
+  const bool keeps_target = existing != nullptr && existing->dead_letters == wanted.dead_letters;
   const std::string_view tenant = config::tenant_of(wanted);
   if (const Status may = check_not_of_sink(tenant, declared_id(wanted)); !may)
     return told(may.error());
-  if (!wanted.dead_letters.empty() &&
+  if (!wanted.dead_letters.empty() && !keeps_target &&
       loop_.dispatch.declared(tenant, wanted.dead_letters) == nullptr) {
     return told(Error{"dead_letters: " + no_such_queue(wanted.dead_letters).message});
   }
@@ -287,7 +287,8 @@ void DeclaredQueues::command(const std::string& tenant, const std::string& name,
     if (const Status may = check_not_of_sink(tenant, id); !may) return told(may.error());
     if (const std::string source = source_of_dead_letters(loop_, tenant, bare); !source.empty()) {
       return told(Error{"the queue " + source +
-                        " sends its dead letters there; first change or `undeclare` that"});
+                        " sends its dead letters there; first delete that, or `declare " + source +
+                        " --unset dead_letters`"});
     }
   }
   if (only_checks) return told(std::string());

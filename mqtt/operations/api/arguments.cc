@@ -11,6 +11,7 @@
 #include "config/keys.h"
 #include "mqtt/connectors/sink/readings.h"
 #include "mqtt/operations/admin/operations/message.h"
+#include "mqtt/operations/admin/operations/queues.h"
 
 namespace skald::api {
 
@@ -205,6 +206,10 @@ Result<admin::Question> question_of(const admin::Descriptor& operation,
         wrong = quoted(one.name) + " must not be null";
       continue;
     }
+    // For the other edits, an empty text is an omitted one.
+    if (auto* set = question.get_if<admin::SetQueue>();
+        set && set->texts.contains(one.name) && found->second.text.empty())
+      set->unset.emplace_back(one.name);
     if (read_quantity(found->second.text, one.field())) continue;
     const Status taken = std::visit([&](auto* to) { return take(found->second, *to); }, one.value);
     if (!taken) wrong = quoted(one.name) + taken.error().message;

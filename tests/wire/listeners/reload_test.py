@@ -11,8 +11,17 @@ from tests.wire.certificates import Authority
 from tests.wire.harness import OWN, Skip, folder, have, main
 from tests.wire.listeners.keyed import HEX, Keyed
 from tests.wire.listeners.transports import TlsClient, WebClient, tls_listener
-from tools.testbed import (Client, Configured, ask, check, ctl, equal, free_ports, read_file, until,
-                           write_file)
+from tools.testbed import (
+    Client,
+    Configured,
+    ask,
+    check,
+    ctl,
+    equal,
+    free_ports,
+    read_file,
+    write_file,
+)
 from tools.testbed.packets import PINGREQ, PINGRESP, connect
 
 CLOSED = 0x98

@@ -98,7 +98,7 @@ Parameters EditDefinition::parameters() {
   for (const config::Key* key : config::keys_of(id.kind)) {
     if (!names_path(*key) && (action != set || !is_fixed(*key))) all.push_back(parameter_for(*key));
   }
-  if (action == set)
+  if (action != add)
     all.push_back(
         {"unset", list_up_to(&unset, 256, 8 << 10), "--unset", "keys that get their defaults"});
   if (action == replace)
@@ -108,10 +108,12 @@ Parameters EditDefinition::parameters() {
 }
 
 Status EditDefinition::check() const {
-  for (const std::string& key : action == replace ? keep : unset) {
-    if (std::ranges::count(config::keys_of(id.kind), key, &config::Key::name) == 0)
-      return Error{(action == replace ? "keep: a " : "unset: a ") + std::string(id.section()) +
-                   " has no key " + config::quoted(key)};
+  for (const auto& [name, keys] : {std::pair("unset", &unset), std::pair("keep", &keep)}) {
+    for (const std::string& key : *keys) {
+      if (std::ranges::count(config::keys_of(id.kind), key, &config::Key::name) == 0)
+        return Error{name + (": a " + std::string(id.section())) + " has no key " +
+                     config::quoted(key)};
+    }
   }
   if (action == set && id.kind == config::DefinitionKind::stream && unset.empty() &&
       edited({}).empty())
