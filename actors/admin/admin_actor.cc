@@ -22,7 +22,11 @@ void AdminActor::open() {
   backups_.emplace(node_,
                    asking_as(address(), {admin::Origin::own_thread, "the schedule of [backup]"}));
   ticker_.emplace(loop().base(), 1000, [this] { input([this] { tick(); }); });
-  pauses_.emplace(loop().base(), 60'000, [this] { input([this] { dispatcher_->wake(); }); });
+  const auto wake = [](evutil_socket_t, short, void* self) {
+    auto& actor = *static_cast<AdminActor*>(self);
+    actor.input([&actor] { actor.dispatcher_->wake(); });
+  };
+  pause_.reset(event_new(loop().base(), -1, 0, wake, this));
   if (fd_ < 0) return;
   socket_.emplace(loop().base(), fd_, node_.ctl,
                   [this](std::uint64_t connection, const std::string& bytes) {
@@ -36,7 +40,7 @@ void AdminActor::close() {
   backups_.reset();
   socket_.reset();
   ticker_.reset();
-  pauses_.reset();
+  pause_.reset();
 }
 
 void AdminActor::on_exit() {
@@ -152,7 +156,8 @@ void AdminActor::carry_out() {
       if (!node_.network->send(to, Channel::bulk, Port::admin, std::move(bytes)))
         dispatcher_->not_sent(to);
     }
-    if (ready.pauses && pauses_) pauses_->tick_within(admin::Ready::kPauseMs);
+    constexpr timeval kPause{0, 1000 * admin::Ready::kPauseMs};
+    if (ready.pauses && pause_) event_add(pause_.get(), &kPause);
   }
 }
 

@@ -4,6 +4,7 @@
 // There is one per node, pinned to the control loop.
 #pragma once
 
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -49,8 +50,9 @@ class AdminActor final : public Pinned {
   std::optional<ScheduledBackups> backups_;
   std::optional<admin::Socket> socket_;
   std::optional<Ticker> ticker_;
-  std::optional<Ticker> pauses_;  // for Ready::pauses
-  bool listens_ = false;          // for the frames of other nodes
+  // For Ready::pauses. Unlike a Ticker, it takes no descriptor.
+  std::unique_ptr<event, void (*)(event*)> pause_{nullptr, event_free};
+  bool listens_ = false;  // for the frames of other nodes
 };
 
 }  // namespace skald::actors

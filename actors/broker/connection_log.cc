@@ -13,7 +13,6 @@
 namespace skald::actors {
 
 using logged::escaped;
-
 using session::End;
 
 namespace {
