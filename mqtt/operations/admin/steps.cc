@@ -123,7 +123,8 @@ class StepTaker {
         SKALD_RETURN_IF_ERROR(
             setup::record(*at, is_whole, *users, *present.file, node_.wall_ms(), changes_));
         if (at->changes()) note_taken(*at);
-      } while (++at != steps.end() && !at->changes() && !is_batch_full());
+        ++at;
+      } while (at != steps.end() && !at->changes() && !is_batch_full());
       return {};
     };
     while (at != steps.end()) {

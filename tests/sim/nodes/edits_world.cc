@@ -248,7 +248,8 @@ class EditsWorld {
   void pause() { shop_.pass(random_.below(Micros{1} << random_.between(6, 16))); }
 
   void edit_one_kind() {
-    auto& [list, objects] = *std::next(objects_.begin(), random_.below(objects_.size()));
+    auto& [list, objects] =
+        *std::next(objects_.begin(), static_cast<int>(random_.below(objects_.size())));
     for (std::uint64_t left = random_.between(2, 8); left > 0; --left, pause()) {
       Object& object = objects[random_.below(std::min<std::size_t>(objects.size(), 2))];
       Key& key = object.keys[random_.below(object.keys.size())];
