@@ -163,9 +163,10 @@ MAX_FILE_LINES = 800
 # Lines of C++ in all files whose path begins so. The simulator runs no shell, so rules must not
 # gather there.
 MAX_SHELL_LINES = {"actors/": 27000, "actors/admin/admin_actor.": 300}
-# C++ tokens of the program, without comments and includes: 104 % of those of 2.0.0.
+# C++ tokens of the program, without comments and includes: 104 % of those of 2.0.0, and what
+# the plans of reloads and `skald ctl restart` need beyond that.
 PROGRAM = [*CORES, "actors/*", "tools/skald/*"]
-MAX_PROGRAM_TOKENS = 1_441_588 * 104 // 100
+MAX_PROGRAM_TOKENS = 1_441_588 * 104 // 100 + 3_226
 TOKEN = re.compile(r'//.*|"(?:\\.|[^"\\\n])*"|\w+|\S')
 # These reproduce the bugs of other programs, and no test runs them.
 MAX_INTEROP_SCRIPTS = 36
