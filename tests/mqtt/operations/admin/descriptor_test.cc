@@ -45,6 +45,7 @@ BOOST_AUTO_TEST_CASE(all_fields_of_a_question_are_parameters) {
         cover(&own.has_more);
       }
       if constexpr (std::same_as<Q, EraseData>) cover(&own.is_by_tenant);
+      if constexpr (std::same_as<Q, TryOnTraffic>) cover(&own.listeners);
       if constexpr (std::same_as<Q, CancelForAll>) cover(&own.clients);
       if constexpr (requires { own.token_name; }) cover(&own.token_name);
       // Its parameters are the keys of a table, which live in maps outside the struct.

@@ -59,14 +59,14 @@ int status_of(const ApiHandler::Reply& reply) {
 
 BOOST_AUTO_TEST_SUITE(handler)
 
-/// The HTTP API leaves out 12 questions that are meant only for other nodes, or for programs on
+/// The HTTP API leaves out 14 questions that are meant only for other nodes, or for programs on
 /// the node's machine. In particular, `fail` must not be reachable from the network.
-BOOST_AUTO_TEST_CASE(all_questions_but_twelve_are_operations) {
-  BOOST_TEST(operations().size() == admin::descriptors().size() - 12);
+BOOST_AUTO_TEST_CASE(all_questions_but_fourteen_are_operations) {
+  BOOST_TEST(operations().size() == admin::descriptors().size() - 14);
   for (const std::string name :
        {"open_console", "copy_range", "copies", "open_client", "fail", "health", "move_clients",
-        "skip_blocking_message", "try_on_traffic", "count_behind", "forget_clients",
-        "users_in_use"}) {
+        "skip_blocking_message", "try_on_traffic", "count_behind", "count_in_network",
+        "forget_clients", "users_in_use", "restart_node"}) {
     BOOST_REQUIRE(admin::find_descriptor(name) != nullptr);
     for (const char* method : {"GET", "POST"}) {
       BOOST_TEST(
