@@ -81,7 +81,7 @@ sim_runs = {
   'receipts': ['--world receipts', 1, 20],
   'receipts of three': ['--world receipts --nodes 3', 1, 20],
   'problems': ['--world problems', 1, 8],
-  'problems of three': ['--world problems --nodes 3', 1, 5],
+  'problems of three': ['--world problems --nodes 3', 6, 5],
   'mixed': ['--world mixed', 1, 30],
   'mixed of three': ['--world mixed --nodes 3', 1, 30],
   'clocks': ['--world clocks', 1, 40],
